@@ -111,6 +111,11 @@ Dpkg::Options {{ "--admindir={self.top}/dpkg"; "--instdir={self.top}/root"; "--f
             self.assertIn(word, reason)
         return reason
 
+    def index_is_damaged(self):
+        """A new one: apt does not fetch an index that it has already."""
+        self.source("site", {"site-library": "1", "other": "1"})
+        (self.top / "www/site/Packages").write_text("Package: other\n")
+
     def test_an_update_is_named_and_downloaded(self):
         self.sources()
         told = self.task()
@@ -132,7 +137,7 @@ Dpkg::Options {{ "--admindir={self.top}/dpkg"; "--instdir={self.top}/root"; "--f
                 "out of date": lambda: self.source("site", {"site-library": "1"},
                                                    "Date: Thu, 01 Jan 2026 00:00:00 UTC\n"
                                                    "Valid-Until: Thu, 08 Jan 2026 00:00:00 UTC\n"),
-                "hashes": lambda: (self.top / "www/site/Packages").write_text("Package: other\n"),
+                "hashes": self.index_is_damaged,
                 "refused": lambda: self.sources("http://127.0.0.1:9/site"),
                 "none": lambda: (self.top / "etc/sources.list").write_text("")}.items():
             with self.subTest(name):
