@@ -3,6 +3,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/audit/audit.h"
 
@@ -53,11 +54,20 @@ void JudgeTables(AuditCase* audit) {
              });
 }
 
+// The names of a lease's timer and service begin so, and so do those of all leases of an operation.
+std::string UndoUnitsOf(absl::string_view id) {
+  return absl::StrCat("jettyfleet-undo-", absl::StripPrefix(id, "jettyfleet-"), "-");
+}
+
 void JudgeTimers(AuditCase* audit) {
-  const std::string of_ours = absl::StrCat("jettyfleet-undo-", audit->expected.operation_id, "-");
+  const std::string of_ours = UndoUnitsOf(audit->expected.operation_id);
+  const auto& kept = audit->expected.kept_leases;
   OnEachNode(audit, "lease-timers", [&](const std::string& node, const v1::Leftovers&, const v1::Leftovers& now) {
     JudgeCompleteness(node, now.lease_units(), &audit->findings);
     for (const std::string& unit : now.lease_units().names()) {
+      // A node that holds its own server out for a rollback needs that timer to have clients again.
+      const auto ends = [&unit](const std::string& lease) { return absl::StartsWith(unit, UndoUnitsOf(lease)); };
+      if (std::any_of(kept.begin(), kept.end(), ends)) continue;
       if (absl::StartsWith(unit, of_ours)) {
         audit->findings.Fail(node, absl::StrCat("systemd still has ", unit),
                              absl::StrCat("'systemctl stop ", unit, "' there"));

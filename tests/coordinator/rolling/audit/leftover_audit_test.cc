@@ -87,6 +87,13 @@ std::vector<AuditTestCase> Cases() {
       {"a_timer",
        [](W w) { Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-1-node-01-9.timer"); },
        "failed lease-timers node-01: systemd still has jettyfleet-undo-d-1-node-01-9.timer\n"},
+      {"the_timer_of_a_lease_that_is_kept_for_a_rollback",
+       [](W w) {
+         w->expected.kept_leases.insert("jettyfleet-d-1-node-01-lb");
+         Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-1-node-01-lb-9.timer");
+         Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-1-node-01-9.timer");
+       },
+       "failed lease-timers node-01: systemd still has jettyfleet-undo-d-1-node-01-9.timer\n"},
       {"another_operations_timer",
        [](W w) { Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-12-node-01-9.timer"); },
        "remark lease-timers node-01: systemd has jettyfleet-undo-d-12-node-01-9.timer, which belongs to another "
