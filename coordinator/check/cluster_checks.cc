@@ -261,7 +261,7 @@ Verdict DaemonsAtBoot(const CheckInput& input) {
         return off.empty() ? Good("enabled") : Bad(absl::StrJoin(off, ", "));
       },
       "the cluster's daemons start at boot",
-      "a fenced node would not rejoin, since the cluster is not enabled at boot");
+      "a service of the cluster does not start at boot");
 }
 
 Verdict SelfUpdates(const CheckInput& input) {
@@ -339,8 +339,8 @@ std::vector<Check> ClusterChecks() {
        nullptr},
       {"cluster.daemons-at-boot", v1::SEVERITY_WARNING, "Cluster services start at boot",
        "whether pacemaker, corosync and pcsd are enabled",
-       "Otherwise a fenced node stays out of the cluster until somebody starts it there.", "pcs cluster enable --all",
-       DaemonsAtBoot, nullptr},
+       "Without pacemaker a fenced node stays out of the cluster; without pcsd, pcs on other nodes cannot reach it.",
+       "run 'systemctl enable pacemaker pcsd' on that node", DaemonsAtBoot, nullptr},
       {"cluster.versions", v1::SEVERITY_WARNING, "All nodes run the same version of Pacemaker",
        "crm_mon's mixed_version on the DC",
        "Once an upgraded node is DC, a node with an older version that leaves the cluster may not be able to rejoin.",
