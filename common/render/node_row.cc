@@ -1,3 +1,4 @@
+#include "common/check_port.h"
 #include "common/render/fleet_views.h"
 
 #include <algorithm>
@@ -184,7 +185,12 @@ Cell LoadBalancerCell(const v1::ClusterStatus& cluster, const std::string& node,
     for (const v1::LbServerFact& server : balancer.report().lb_servers()) {
       if (server.node() != node || BackendResource(cluster, balancer.host(), server.backend()) != resource) continue;
       const Cell cell = ServerCell(server);
-      texts.push_back(expected > 1 ? absl::StrCat(balancer.host(), " ", cell.text) : cell.text);
+      if (CheckPortOf(server.backend()) != 0 && server.error().empty()) {
+        const bool is_open = server.admin_state() == v1::LbServerFact::ADMIN_STATE_READY;
+        texts.push_back(is_open ? "check port open" : "check port closed");
+      } else {
+        texts.push_back(expected > 1 ? absl::StrCat(balancer.host(), " ", cell.text) : cell.text);
+      }
       tone = Worse(tone, cell.tone);
     }
   }

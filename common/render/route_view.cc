@@ -5,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/check_port.h"
 #include "common/render/text.h"
 
 namespace jettyfleet {
@@ -66,7 +67,20 @@ std::string LeaseText(const v1::RouteServer& server) {
   return absl::StrJoin(texts, ", ");
 }
 
+// Only the node's side is seen: whether the port is open, and who is connected to Jetty.
+std::vector<Cell> CheckPortCells(const v1::RouteServer& server, uint32_t port) {
+  const bool is_open = server.fact().admin_state() == v1::LbServerFact::ADMIN_STATE_READY;
+  const bool is_seen = server.seen() == v1::ANSWER_YES;
+  std::vector<Cell> cells = {{"not observed"}, {absl::StrCat("check port ", port)}};
+  cells.push_back(!is_seen ? kNotKnown : is_open ? Cell{"open", Tone::kGood} : Cell{"closed", Tone::kBad});
+  cells.insert(cells.end(), 4, {"-", Tone::kFaint});
+  cells.push_back(is_seen ? Cell{absl::StrCat(server.fact().current_sessions())} : kNotKnown);
+  cells.push_back({LeaseText(server)});
+  return cells;
+}
+
 std::vector<Cell> ServerCells(const v1::RouteServer& server) {
+  if (const uint32_t port = CheckPortOf(server.backend()); port != 0) return CheckPortCells(server, port);
   std::vector<Cell> cells = {{server.load_balancer()}, {absl::StrCat(server.backend(), "/", server.server())}};
   if (server.seen() != v1::ANSWER_YES) {
     for (int i = 0; i < 6; ++i) cells.push_back(kNotKnown);

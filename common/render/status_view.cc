@@ -179,6 +179,13 @@ Table LoadBalancersTable(const v1::ClusterStatus& cluster) {
   const absl::Time now = FromProto(cluster.as_of());
   Table table({{"LOAD BALANCER"}, {"AGENT"}, {"SERVERS"}, {"NOTE"}});
   for (const v1::HostStatus& host : cluster.load_balancers()) {
+    const auto& described = cluster.description().load_balancers();
+    const auto has = [&](bool check_port) {
+      return std::any_of(described.begin(), described.end(), [&](const v1::LoadBalancerDescription& one) {
+        return one.host() == host.host() && (one.check_port() != 0) == check_port;
+      });
+    };
+    if (has(/*check_port=*/true) && !has(/*check_port=*/false)) continue;  // the table of nodes has it
     const int servers = host.report().lb_servers_size();
     table.AddRow({{host.host()},
                   AgentCell(host, now),

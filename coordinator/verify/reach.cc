@@ -93,10 +93,11 @@ std::vector<ReachQuestion> ReachQuestions(const ClusterView& view) {
     const bool is_its =
         url.rfind(scheme_and_host, 0) == 0 &&
         (url.size() == scheme_and_host.size() || url[scheme_and_host.size()] == ':' || url[scheme_and_host.size()] == '/');
-    if (!is_its) continue;
+    if (!is_its || own.check_port() != 0) continue;
     std::set<std::string> asked = {own.host()};
     for (const v1::LoadBalancerDescription* const other : BalancersInUse(view)) {
-      if (!asked.insert(other->host()).second) continue;
+      // The host of a check port is a node, to which no client comes by itself.
+      if (other->check_port() != 0 || !asked.insert(other->host()).second) continue;
       question.traffic.set_url(absl::StrCat(scheme, other->host(), url.substr(scheme_and_host.size())));
       questions.push_back(question);
     }

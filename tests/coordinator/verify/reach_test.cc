@@ -51,6 +51,13 @@ TEST(ReachQuestionsTest, EveryLoadBalancerWhereTheUrlIsOneOfThem) {
   EXPECT_THAT(Urls(longer_name), ElementsAre("http://lb-01.example/app"));
 }
 
+TEST(ReachQuestionsTest, ANodeWithACheckPortIsNoWayIn) {
+  ClusterView view = ViewWithUrl("http://lb-01/app");
+  AddBalancer(&view, "node-01");
+  view.description.mutable_load_balancers(1)->set_check_port(8079);
+  EXPECT_THAT(Urls(view), ElementsAre("http://lb-01/app"));
+}
+
 TEST(ReachQuestionsTest, NothingToAsk) {
   EXPECT_THAT(ReachQuestions(HealthyView()), IsEmpty());
   ClusterView none = ViewWithUrl("http://lb-01/");

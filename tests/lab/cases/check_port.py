@@ -2,10 +2,14 @@
 and an agent, and Caddy, which has checks of its own kind."""
 import contextlib
 import re
+import time
 
+import package_archive
 from balancers import edited
 from follow import Visitors
 from harness import check
+from labkit import wars
+from rollouts import PASSED, push
 
 PORT = 8079
 SOCKET = f"jettyfleet-check@{PORT}.socket"
@@ -65,6 +69,41 @@ def test_clients_of_balancers_that_nobody_steers_feel_nothing(lab):
                      ["rollout", "start", "--restart", "--bake", "1s"]):
             said = lab.jettyfleet(*what, "--why", "lab test")
             check(said.code == 0 and "is not observed" in said.out, str(said))
+        of_caddy.check_that_nobody_felt_it()
+        for what, says in ((["status"], "check port open"), (["route", "show"], "not observed"),
+                           (["check", "--only", "routing"], "passed")):
+            said = lab.jettyfleet(*what)
+            check(said.code == 0 and says in said.out and "LOAD BALANCER" not in said.out, str(said))
+
+
+def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
+    version = f"5.{time.time_ns() // 1_000_000}"
+    archive = push(lab, wars.counter(version), version)
+    package_archive.make(lab, ["zlib1g"])
+    try:
+        with _others(lab), Visitors(lab, port=81) as of_caddy:
+            lab.must(lab.nodes[0], "touch", "/run/reboot-required")
+            for what in (["start", "--archive", archive], ["start", "--task", "os-update"]):
+                said = lab.jettyfleet("rollout", *what, "--bake", "1s", "--why", "lab test", timeout=900)
+                check(said.code == 0 and "is not observed" in said.out, str(said))
+            check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
+            installed = [package_archive.version(lab, node, "zlib1g") for node in lab.nodes]
+            check(all(version.endswith("+lab1") for version in installed), f"zlib1g is {installed}")
+            print(f"    clients of Caddy: {of_caddy.felt()}", flush=True)
+            of_caddy.check_that_nobody_felt_it()
+    finally:
+        package_archive.remove(lab)
+
+
+def test_full_a_bad_release_is_taken_back_behind_a_closed_port(lab):
+    """It answers with another version than it was pushed as."""
+    archive, before = push(lab, wars.counter("0.1")), lab.versions()
+    with _others(lab), Visitors(lab, port=81) as of_caddy:
+        said = lab.jettyfleet("rollout", "start", "--archive", archive, "--step-deadline", "20s", "--why", "lab test")
+        check(said.code == 1 and "for the rollback that follows" in said.out, str(said))
+        check("systemctl stop" not in said.out, f"that timer is what opens the port again: {said}")
+        back = lab.wait_for_end(re.findall(r"ro-\S+-back", said.out)[0])
+        check(back["state"] == PASSED and lab.versions() == before, str(back))
         of_caddy.check_that_nobody_felt_it()
 
 
