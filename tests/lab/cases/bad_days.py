@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import concurrent.futures
 import contextlib
+import time
 import typing
 
 from follow import Follower
 from harness import Lab, check
-from labkit import layout, mirror
+from labkit import layout, mirror, virtual
 from labkit.disk import Disk
 
 SOURCES = "/etc/apt/sources.list"
@@ -121,7 +122,7 @@ def coordinator_is_away(lab: Lab) -> typing.Iterator[None]:
 
 @contextlib.contextmanager
 def packets_are_lost(lab: Lab, host: str, percent: int) -> typing.Iterator[None]:
-    """So many of a hundred, to the host and from it, at random; the kernel of a lab cannot delay any."""
+    """So many of a hundred, to the host and from it, at random; a container cannot delay any."""
     drop = f"numgen random mod 100 < {percent} drop"
     lab.must(host, "nft",
              f"table inet bad_day {{\nchain in {{ type filter hook input priority 0; iif != lo {drop}; }}\n"
@@ -130,3 +131,28 @@ def packets_are_lost(lab: Lab, host: str, percent: int) -> typing.Iterator[None]
         yield
     finally:
         lab.run(host, "nft", "delete", "table", "inet", "bad_day")  # a host that was fenced has it no longer
+
+
+@contextlib.contextmanager
+def packets_are_delayed(lab: Lab, machine: str, milliseconds: int) -> typing.Iterator[None]:
+    """By so much to the machine, and as much from it. netem delays only what leaves, so what comes leaves by ifb0."""
+    lab.must(machine, "sh", "-ec", f"""modprobe ifb numifbs=1; ip link set ifb0 up
+        tc qdisc add dev eth0 ingress
+        tc filter add dev eth0 ingress u32 match u32 0 0 action mirred egress redirect dev ifb0
+        for device in eth0 ifb0; do tc qdisc add dev $device root netem delay {milliseconds}ms; done""")
+    try:
+        yield
+    finally:
+        lab.run(machine, "sh", "-c", "tc qdisc del dev eth0 ingress; tc qdisc del dev eth0 root; rmmod ifb")
+
+
+@contextlib.contextmanager
+def clock_is_wrong_at_boot(lab: Lab, machine: str, seconds: int) -> typing.Iterator[None]:
+    """Its hardware clock is ahead by so much whenever it boots. At the end a time service corrects it, by a step."""
+    error = layout.Lab(lab.name).folder(machine) / virtual.CLOCK_ERROR
+    error.write_text(str(seconds), encoding="utf-8")
+    try:
+        yield
+    finally:
+        error.unlink()
+        lab.run(machine, "date", f"--set=@{time.time()}")

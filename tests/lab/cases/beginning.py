@@ -15,6 +15,14 @@ def without_ops_01(test):
     return test
 
 
+def on_machines(*hosts):
+    """Marks a test for a lab in which these hosts are machines, and no others."""
+    def mark(test):
+        test.machines = hosts
+        return test
+    return mark
+
+
 def on_nodes_alike(test):
     """Marks a test that begins with nodes between which nothing differs: not those of a site."""
     test.alike = True

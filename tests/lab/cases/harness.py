@@ -17,6 +17,8 @@ from labkit import layout, machine  # noqa: E402
 from labkit.shell import LabError  # noqa: E402
 
 REPOSITORY = LAB_COMMAND.parent.parent.parent
+# A lab with a machine waits so many times as long: its processor is emulated.
+SLOWER = 4
 
 
 # Each thing of ours that is in force on a host, or lies about there, one line each.
@@ -66,6 +68,7 @@ class Lab:
         self.load_balancers = laid_out.load_balancers
         # For tests that draw at random; None: their own.
         self.seed, self.rounds = seed, rounds
+        self._slower = SLOWER if self.settings.machines else 1
 
     # ---- the lab itself ------------------------------------------------------------------------------------------
     def namespace(self, host):
@@ -96,7 +99,7 @@ class Lab:
             entered = machine.enter(self._layout, host, argv)
         except LabError as error:  # it is switched off
             return Result(list(argv), 1, "", str(error))
-        return self._ended(entered, timeout)
+        return self._ended(entered, timeout * self._slower)
 
     def must(self, host, *argv, timeout=120):
         result = self.run(host, *argv, timeout=timeout)
@@ -178,8 +181,8 @@ class Lab:
         return self.wait_until(f"{operation} to come to {step}", look, seconds, pause=0.05)
 
     # ---- looking -------------------------------------------------------------------------------------------------
-    @staticmethod
-    def wait_until(what, look, seconds, pause=0.5):
+    def wait_until(self, what, look, seconds, pause=0.5):
+        seconds *= self._slower
         end = time.monotonic() + seconds
         while True:
             seen = look()

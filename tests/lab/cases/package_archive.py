@@ -1,6 +1,18 @@
 """A package archive on the nodes themselves: newer versions of what is installed there, packed from its files."""
 import concurrent.futures
+import contextlib
 
+from labkit import mirror
+
+# Of the packages in the present folder, for apt.
+INDEX = r"""
+: >Packages
+for file in *.deb; do
+    dpkg-deb --field "$file" >>Packages
+    digest=$(sha256sum "$file" | cut -d' ' -f1)
+    printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$file" "$(stat -c %s "$file")" "$digest" >>Packages
+done
+"""
 # repack PACKAGE...: into /srv/archive, each with a newer version, and an index for apt.
 REPACK = r"""#!/bin/sh
 set -eu
@@ -22,13 +34,7 @@ for package; do
     dpkg-deb --root-owner-group -Zgzip -z1 --build "$tree" "$package.deb" >/dev/null
     rm -rf "$tree"
 done
-: >Packages
-for file in *.deb; do
-    dpkg-deb --field "$file" >>Packages
-    digest=$(sha256sum "$file" | cut -d' ' -f1)
-    printf 'Filename: ./%s\nSize: %s\nSHA256: %s\n\n' "$file" "$(stat -c %s "$file")" "$digest" >>Packages
-done
-"""
+""" + INDEX
 
 
 def make(lab, packages):
@@ -45,6 +51,18 @@ def make(lab, packages):
 def remove(lab):
     for node in lab.nodes:
         lab.run(node, "sh", "-c", "rm -rf /srv/archive /etc/apt/sources.list; mv /root/sources/* /etc/apt/")
+
+
+@contextlib.contextmanager
+def on_the_mirror(lab, files):
+    """Packages of this machine, on the lab's mirror."""
+    for file in files:
+        lab.put("ops-01", f"{mirror.FOLDER}/{file.name.replace('%', '')}", file.read_bytes())
+    lab.must("ops-01", "sh", "-ec", f"cd {mirror.FOLDER}{INDEX}")
+    try:
+        yield
+    finally:
+        lab.must("ops-01", "sh", "-c", f"rm {mirror.FOLDER}/*; touch {mirror.FOLDER}/Packages")
 
 
 def version(lab, node, package):

@@ -31,7 +31,7 @@ def main():
     lab = harness.Lab(options.name, options.seed, options.rounds)
     tests = ([catalogue.Test(options.test, getattr(catalogue.function(options.test), "bare", False))] if options.test
              else catalogue.tests(len(lab.clusters), options.full, options.only, lab.settings.shape,
-                                  lab.settings.family))
+                                  lab.settings.family, lab.settings.machines))
     if not tests:
         arguments.error(f"no test's name holds any of {options.only}")
     passed, failed = [], []

@@ -33,7 +33,7 @@ EVENTS = 1_000_000
 
 
 # ---- the page --------------------------------------------------------------------------------------------------------
-def _blocks(heading: str) -> list[str]:
+def blocks(heading: str) -> list[str]:
     section = PAGE.read_text(encoding="utf-8").split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return re.findall(r"```sh\n(.*?)```", section, re.S)
 
@@ -51,9 +51,17 @@ class Pair:
         block = block.replace("node-01 node-02 node-03 lb-01", "ALL").replace("ops-01", self.first)
         agents = " ".join([*self.lab.nodes, *self.lab.load_balancers])
         block = block.replace("ops-02", self.second).replace("ALL", agents)
-        block = re.sub(r"ocf:heartbeat:Filesystem .* --group", f"{standby.AGENT} --group", block)
         done = self.lab.run(self.first, "bash", "-e", "-c", f"cd {HERE}\n{block}", timeout=600)
         check(done.code == 0, f"{block}: {done}")
+
+    def move_to_the_disk(self, state: str, group: str) -> None:
+        """In place of the page's steps 4 and 5: containers may not mount anything."""
+        standby.make(self.disk, [self.first, self.second])
+        standby.fill(self.disk, self.first)
+        self.type(re.sub(r"ocf:heartbeat:Filesystem .* --group", f"{standby.AGENT} --group", group))
+
+    def move_from_the_disk(self, state: str) -> None:
+        standby.empty(self.disk, self.first)
 
     def active(self) -> Optional[str]:
         """The host on which Pacemaker runs the coordinator."""
@@ -91,12 +99,9 @@ def _agents(lab: Lab, coordinator: str) -> None:
 def _carry(pair: Pair, source: str, target: str, *folders: str) -> None:
     """Folders with all that is in them."""
     for folder in folders:
-        packed = pair.disk.root(source) / "root/carried.tar"
-        pair.lab.must(source, "tar", "-C", folder, "-cf", "/root/carried.tar", ".")
-        pair.lab.put(target, "/root/carried.tar", packed.read_bytes())
-        pair.lab.must(target, "sh", "-c", f"mkdir -p {folder} && tar -C {folder} -xf /root/carried.tar")
-        for host in (source, target):
-            pair.lab.must(host, "rm", "/root/carried.tar")
+        packed = "/var/lib/jettyfleet-power/carried.tar"  # the one folder that all hosts see
+        pair.lab.must(source, "tar", "-C", folder, "-cf", packed, ".")
+        pair.lab.must(target, "sh", "-c", f"mkdir -p {folder} && tar -C {folder} -xf {packed} && rm {packed}")
 
 
 def _move_to_the_first(pair: Pair) -> None:
@@ -129,12 +134,10 @@ def _to_two_hosts(pair: Pair) -> None:
     lab = pair.lab
     _move_to_the_first(pair)
     _ssh(lab, "start")
-    standby.make(pair.disk, [pair.first, pair.second])
-    second_host, agents, unit, _, group, _, reports, move = _blocks("Set up")
+    second_host, agents, unit, state, group, reports, move = blocks("Set up")
     for block in (second_host, agents, unit):
         pair.type(block)
-    standby.fill(pair.disk, pair.first)
-    pair.type(group)
+    pair.move_to_the_disk(state, group)
     lab.write("ops-01", SETTINGS, f'coordinator = "{pair.first}:7411, {pair.second}:7411"\n')
     lab.wait_until("the coordinator to be back", lambda: _answers(lab), 60)
     pair.type(reports)
@@ -146,11 +149,11 @@ def _to_one_host(pair: Pair) -> None:
     pair.wait_until_both_are_there()
     if pair.lab.wait_until("one of them to run the coordinator", pair.active, 120) != pair.first:
         pair.type("pcs resource move coordinator ops-01")
-    stop, _, one_host = _blocks("Back to one host")
+    stop, state, one_host = blocks("Back to one host")
     # Not on a host that has booted since.
     _ssh(pair.lab, "start")
     pair.type(stop)
-    standby.empty(pair.disk, pair.first)
+    pair.move_from_the_disk(state)
     pair.type(one_host)
     _move_back(pair)
 
@@ -163,8 +166,8 @@ def _set_check_timeout(lab: Lab, line: str) -> None:
 
 
 @contextlib.contextmanager
-def on_two_hosts(lab: Lab) -> Iterator[Pair]:
-    pair = Pair(lab)
+def on_two_hosts(lab: Lab, kind: type[Pair] = Pair) -> Iterator[Pair]:
+    pair = kind(lab)
     # Hosts that boot take this machine's time from the others. The Jetty on them serves nobody meanwhile, and the rest
     # may take longer to answer than HAProxy gives them in a lab.
     lab.must(pair.first, "pcs", "resource", "disable", "jetty-clone")

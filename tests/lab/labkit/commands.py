@@ -10,7 +10,7 @@ from .shell import LabError, run as run_host
 def run(lab, arguments):
     verb = arguments.verb
     if verb == "image":
-        image.make(lab.settings)
+        (image.make_for_machines if lab.settings.machines else image.make)(lab.settings)
         return 0
     if verb == "exec":
         return execute(lab, arguments.host, arguments.command)
@@ -62,7 +62,7 @@ def up(lab):
     say(f"hosts: {', '.join(lab.hosts)}")
     network.connect(lab)
     for host in lab.hosts:
-        machine.prepare(lab, host, lower)
+        machine.prepare(lab, host, image.make_for_machines(lab.settings) if lab.is_machine(host) else lower)
         mirror.prepare(lab, host)
         root = lab.root(host)
         if host in lab.nodes:
@@ -120,7 +120,7 @@ def status(lab):
     print(f"{'HOST':<9} {'ADDRESS':<12} {'POWER':<6} {'CLUSTER':<14} {'JETTY':<10} JETTYFLEET")
     jetty_unit = lab.settings.places.jetty_unit
     for host in lab.hosts:
-        powered = machine.init(lab, host) is not None
+        powered = machine.is_on(lab, host)
         member = jetty_state = ours = "-"
         if powered:
             unit = "jettyfleet-coordinator" if host == "ops-01" else "jettyfleet-agent"

@@ -22,6 +22,11 @@ def enter(machine):
         (folder / "cgroup.procs").write_text(str(os.getpid()))
 
 
+def is_in_use(machine):
+    """A process that was put there has not ended."""
+    return any((folder / "cgroup.procs").read_text() for folder in _folders(machine) if folder.is_dir())
+
+
 def remove(machine):
     """Once the container is gone. Its last processes may take a moment to leave their groups."""
     for folder in _folders(machine):

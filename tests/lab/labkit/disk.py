@@ -20,6 +20,8 @@ class Disk:
     def __init__(self, lab, host, folder):
         """Takes the folder's content along. Whoever uses the folder has to be started after this, and ended before
         `remove`."""
+        if lab.is_machine(host):
+            raise LabError(f"{host} is a machine: it has disks of its own, whose power 'lab crash' cuts")
         self.lab, self.host, self.folder = lab, host, folder
         name = folder.strip("/").replace("/", "-")
         self.image = lab.folder(host) / f"{name}.img"

@@ -3,14 +3,12 @@ and Jetty below /opt with a unit of the site's own. The programs are Debian's: t
 system, made once."""
 from __future__ import annotations
 
-import hashlib
 import pathlib
 import re
 import shutil
 import sys
 
-from . import layout
-from .progress import say
+from . import layer, layout
 from .shell import run
 
 sys.path.append(str(layout.REPOSITORY / "tests/scripts"))
@@ -132,28 +130,7 @@ sed -i 's,stats socket .*,stats socket /var/lib/haproxy/stats,' /etc/haproxy/hap
 
 def above(lower: pathlib.Path) -> str:
     """The layer and what it lies on, as overlays name them."""
-    made_by = pathlib.Path(__file__).read_bytes() + f"{LIBRARIES} {lower.name}".encode()
-    layer = layout.CACHE / f"enterprise-{hashlib.sha256(made_by).hexdigest()[:12]}"
-    if not layer.is_dir():
-        _make(lower, layer)
-    return f"{layer}:{lower}"
-
-
-def _make(lower: pathlib.Path, layer: pathlib.Path) -> None:
-    say("root file system: the layout of Enterprise Linux")
-    building = layer.with_name(f"{layer.name}.building")
-    upper, work, root = (building / part for part in ("upper", "work", "root"))
-    run("umount", str(root), check=False)  # of an attempt that was cut short
-    shutil.rmtree(building, ignore_errors=True)
-    for folder in (upper, work, root):
-        folder.mkdir(parents=True)
-    run("mount", "-t", "overlay", "overlay", "-o", f"lowerdir={lower},upperdir={upper},workdir={work}", str(root))
-    try:
-        _convert(root)
-    finally:
-        run("umount", str(root))
-    upper.rename(layer)
-    shutil.rmtree(building)
+    return layer.above(str(lower), "enterprise", pathlib.Path(__file__).read_bytes() + f"{LIBRARIES}".encode(), _convert)
 
 
 def _convert(root: pathlib.Path) -> None:

@@ -4,7 +4,7 @@ import fcntl
 import hashlib
 import shutil
 
-from . import ansible, enterprise, jetty12, layout, redis, ssh
+from . import ansible, enterprise, jetty12, layout, redis, ssh, virtual_disks
 from .progress import say
 from .shell import LabError, run
 
@@ -43,6 +43,14 @@ def make(settings):
         fcntl.flock(lock, fcntl.LOCK_EX)
         lower = target if target.is_dir() else _make(settings, target)
         return enterprise.above(lower) if settings.family == "enterprise" else lower
+
+
+def make_for_machines(settings):
+    """Likewise, for the hosts that are machines."""
+    lower = make(settings)
+    with open(layout.CACHE / "machine.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        return virtual_disks.layers(settings, str(lower))
 
 
 def _make(settings, target):

@@ -44,6 +44,9 @@ class Lab:
         self.nodes = [node for cluster in self.clusters for node in cluster.nodes]
         self.load_balancers = list(dict.fromkeys(host for cluster in self.clusters for host in cluster.load_balancers))
         self.hosts = [*self.nodes, *self.load_balancers, "ops-01"] if settings else []
+        for host in self.settings.machines:
+            if host not in self.hosts:
+                raise LabError(f"--machine {host}: no such host; there are {', '.join(self.hosts)}")
 
     def _clusters(self, settings):
         """The first is called as the lab is; nodes are numbered through all of them. Clusters share one load balancer, with a
@@ -62,6 +65,10 @@ class Lab:
 
     def cluster_of(self, node):
         return next(cluster for cluster in self.clusters if node in cluster.nodes)
+
+    def is_machine(self, host):
+        """It has a kernel of its own, and is no container."""
+        return host in self.settings.machines
 
     def has_own_address(self, node):
         """Its Jetty listens there alone, and not on every address."""

@@ -1,11 +1,11 @@
-"""Booting, entering and killing the hosts' containers."""
+"""Booting, entering and killing the hosts: containers here, and machines by virtual.py."""
 import os
 import pathlib
 import signal
 import subprocess
 import time
 
-from . import control_group, network
+from . import control_group, network, virtual
 from .progress import say
 from .shell import LabError, run
 
@@ -60,6 +60,9 @@ _UNTIL_POWER_OFF = ["sh", "-c", 'while "$@"; test $? = 133; do sleep 1; done', "
 
 def boot(lab, host):
     """Power on. Returns when the container's init exists, not when it has booted."""
+    if lab.is_machine(host):
+        virtual.boot(lab, host)
+        return
     if init(lab, host):
         return
     network.power_on(lab, host)
@@ -116,9 +119,14 @@ def init(lab, host):
     return None
 
 
+def is_on(lab, host):
+    return bool(virtual.process(lab, host) if lab.is_machine(host) else init(lab, host))
+
+
 def kill(lab, host):
     """Power cut: its link first, then SIGKILL for its init, and for systemd-nspawn should it not notice."""
     network.power_off(lab, host)
+    virtual.kill(lab, host)  # also of an earlier lab of this name
     pid = init(lab, host)
     if pid:
         _signal(pid)
@@ -141,22 +149,34 @@ def _signal(pid):
 
 def enter(lab, host, command):
     """argv that runs `command` inside the host."""
-    pid = init(lab, host)
+    pid = virtual.process(lab, host) if lab.is_machine(host) else init(lab, host)
     if not pid:
         raise LabError(f"{host} is switched off; tests/lab/lab --name {lab.name} boot {host}")
-    return ["nsenter", "-t", str(pid), "-m", "-u", "-i", "-n", "-p", "-C", "--", "env", "-i",
-            "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root", "LC_ALL=C.UTF-8",
-            f"TERM={os.environ.get('TERM', 'dumb')}", *command]
+    there = ["env", "-i", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/root",
+             "LC_ALL=C.UTF-8", f"TERM={os.environ.get('TERM', 'dumb')}", *command]
+    if lab.is_machine(host):
+        return virtual.enter(lab, host, there)
+    return ["nsenter", "-t", str(pid), "-m", "-u", "-i", "-n", "-p", "-C", "--", *there]
 
 
 def execute(lab, host, *command, check=True, text=None, timeout=300):
     return run(*enter(lab, host, command), check=check, text=text, timeout=timeout)
 
 
-def wait_booted(lab, host, seconds=60):
+def put(lab, host, path, source):
+    """A file of this machine to the host."""
+    with open(source, "rb") as content:
+        if subprocess.call(enter(lab, host, ["sh", "-c", 'cat >"$0"', path]), stdin=content) != 0:
+            raise LabError(f"cannot write {path} on {host}")
+
+
+def wait_booted(lab, host):
+    seconds = virtual.BOOT_SECONDS if lab.is_machine(host) else 60
     end = time.monotonic() + seconds
     while True:
-        if init(lab, host):
+        if lab.is_machine(host) and not is_on(lab, host):
+            raise LabError(f"{host} has ended while it booted; see {lab.folder(host)}/console.log")
+        if is_on(lab, host):
             state = execute(lab, host, "systemctl", "is-system-running", check=False).stdout.strip()
             if state in ("running", "degraded"):
                 return

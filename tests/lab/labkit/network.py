@@ -1,6 +1,9 @@
 """A namespace for each host, and one that holds the bridge between them. Nothing of it reaches the machine's own network."""
 from .shell import run
 
+# Of a host that is a machine, in its namespace: to the switch, and to the lab's commands.
+TAPS = ("tap0", "tap1")
+
 
 def connect(lab):
     run("ip", "netns", "add", lab.switch)
@@ -14,12 +17,26 @@ def connect(lab):
         run("ip", "-n", space, "link", "set", "lo", "up")
 
 
+def plug_machine(lab, host, console_peer):
+    """QEMU's first network leads to the host's cable, and its second to the namespace itself."""
+    space = lab.machine(host)
+    run("ip", "-n", space, "-batch", "-", text=f"""link add br0 up type bridge
+        link set eth0 master br0
+        tuntap add {TAPS[0]} mode tap
+        link set {TAPS[0]} master br0 up
+        tuntap add {TAPS[1]} mode tap
+        address add {console_peer}/30 dev {TAPS[1]}
+        link set {TAPS[1]} up
+""")
+
+
 def power_on(lab, host):
     """With what a kernel has that has just started: the host's own address, and neither the cluster's nor any rule."""
     space = lab.machine(host)
-    run("ip", "-n", space, "address", "flush", "dev", "eth0")
-    run("ip", "netns", "exec", space, "nft", "flush", "ruleset")
-    run("ip", "-n", space, "address", "add", f"{lab.address(host)}/24", "dev", "eth0")
+    if not lab.is_machine(host):  # a machine has a kernel for that
+        run("ip", "-n", space, "address", "flush", "dev", "eth0")
+        run("ip", "netns", "exec", space, "nft", "flush", "ruleset")
+        run("ip", "-n", space, "address", "add", f"{lab.address(host)}/24", "dev", "eth0")
     run("ip", "-n", space, "link", "set", "eth0", "up")
 
 

@@ -84,13 +84,13 @@ def answer(lab, action, node):
         if action in ("off", "reboot"):
             _boots.pop(node, None)
             standby.cut_power(lab, node)
-        if action in ("on", "reboot") and not machine.init(lab, node):
+        if action in ("on", "reboot") and not machine.is_on(lab, node):
             _boots.setdefault(node, time.monotonic() + POWER_ON_SECONDS)
     except LabError as error:
         print(error, flush=True)
         return 1
     if action == "status":
-        return 0 if machine.init(lab, node) or node in _boots else 2
+        return 0 if machine.is_on(lab, node) or node in _boots else 2
     return 0 if action in ("on", "off", "reboot") else 1
 
 

@@ -50,6 +50,8 @@ LOAD_BALANCER = """\
 
 def install(lab, folder=None):
     """From the packages; or, with a folder of programs and units, as version 0.1 was installed: copied."""
+    if folder and lab.settings.machines:
+        raise LabError("--bin: a lab with a machine takes packages only")
     if folder:
         say(f"jettyfleet: programs on {len(lab.hosts)} hosts")
         for host in lab.hosts:
@@ -86,11 +88,9 @@ def _packages(lab):
 def _unpack(lab, host, packages):
     """The client and the coordinator where operators work, the agent everywhere else."""
     packages = [package for package in packages if package.name.startswith("jettyfleet-agent") == (host != "ops-01")]
-    place = lab.root(host) / "var/cache/jettyfleet"
-    shutil.rmtree(place, ignore_errors=True)
-    place.mkdir(parents=True)
+    machine.execute(lab, host, "sh", "-c", "rm -rf /var/cache/jettyfleet && mkdir /var/cache/jettyfleet")
     for package in packages:
-        shutil.copyfile(package, place / package.name)
+        machine.put(lab, host, f"/var/cache/jettyfleet/{package.name}", package)
     # Both also where this version is installed, or a newer one.
     install = "dpkg --install" if lab.settings.family == "debian" else "rpm --upgrade --replacepkgs --oldpackage"
     machine.execute(lab, host, "sh", "-c", f"{install} /var/cache/jettyfleet/* && rm -r /var/cache/jettyfleet")

@@ -51,6 +51,8 @@ class Settings:
     shape: str = "plain"
     family: str = "debian"
     jetty: str = "9"
+    machines: list = dataclasses.field(default_factory=list)
+    selinux: bool = False
 
     @property
     def places(self):
@@ -87,6 +89,10 @@ class Settings:
                            "leave the other options out")
         if settings.jetty == "12" and (settings.debian, settings.shape, settings.sessions) != ("trixie", "plain", "memory"):
             raise LabError("--jetty 12: Debian 13 has it; give --debian trixie, and neither --shape nor --sessions")
+        if settings.machines and settings.sessions == "file":
+            raise LabError("--machine: a machine cannot see the containers' session files; give --sessions jdbc")
+        if settings.selinux and not settings.machines:
+            raise LabError("--selinux: only a machine has a kernel for it; give --machine HOST as well")
         return settings
 
     @staticmethod

@@ -17,6 +17,7 @@ MODULES = ["main_job", "half_made", "apply_faults", "owners", "routes", "checks"
 MODULES_OF_SEVERAL_APPLICATIONS = ["several"]
 MODULES_OF_SEVERAL_CLUSTERS = ["two_clusters", "standby"]
 MODULES_OF_ENTERPRISE_LINUX = ["enterprise"]
+MODULES_OF_MACHINES = ["machines", "two_machines"]
 # "SECONDS MODULE.NAME" a line, as a run writes it: what takes longest goes first.
 MEASURED = pathlib.Path(__file__).resolve().parent / "seconds.txt"
 # What nobody has measured goes before most others, since it may be long.
@@ -37,13 +38,16 @@ def function(name: str) -> Callable[..., None]:
 
 
 def tests(clusters: int, full: bool = False, only: Optional[Sequence[str]] = None, shape: str = "plain",
-          family: str = "debian") -> list[Test]:
-    """In the order of their modules. `only`: texts, of which a test's name has to hold one."""
+          family: str = "debian", machines: Sequence[str] = ()) -> list[Test]:
+    """In the order of their modules. `only`: texts, of which a test's name has to hold one. A lab with `machines` has
+    the tests that name these very hosts."""
     modules = MODULES if clusters == 1 else MODULES_OF_SEVERAL_CLUSTERS
     if shape == "several":
         modules = MODULES_OF_SEVERAL_APPLICATIONS + modules
     if family == "enterprise":
         modules = MODULES_OF_ENTERPRISE_LINUX
+    if machines:
+        modules = MODULES_OF_MACHINES
     measured = _measured()
     found = []
     for module in modules:
@@ -51,6 +55,7 @@ def tests(clusters: int, full: bool = False, only: Optional[Sequence[str]] = Non
             name = f"{module}.{test}"
             if (test.startswith("test_") and (full or not test.startswith("test_full_"))
                     and not (shape == "site" and getattr(value, "alike", False))
+                    and set(getattr(value, "machines", ())) == set(machines)
                     and any(text in name for text in only or [""])):
                 found.append(Test(name, getattr(value, "bare", False), measured.get(name, UNKNOWN_SECONDS)))
     return found

@@ -43,7 +43,8 @@ def main() -> int:
     clusters = int(shape[shape.index("--clusters") + 1]) if "--clusters" in shape else 1
     tests = catalogue.tests(clusters, options.full, options.only,
                             next((one for one in ("several", "site") if one in shape), "plain"),
-                            "enterprise" if "enterprise" in shape else "debian")
+                            "enterprise" if "enterprise" in shape else "debian",
+                            [host for option, host in zip(shape, shape[1:]) if option == "--machine"])
     if not tests:
         parser.error(f"no test's name holds any of {options.only}")
     logs = LOGS / options.name
