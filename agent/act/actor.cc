@@ -137,8 +137,11 @@ std::optional<v1::ActionResult> Actor::AnswerAtOnce(const v1::Action& action) {
   const v1::ActionResult* const before = FindJob(action.id()) == nullptr ? log_.Find(action.id()) : nullptr;
   if (before != nullptr) return *before;
   if (action.has_not_after() && FromProto(action.not_after()) < clock_.WallNow()) {
-    return Refused(absl::StrCat("too late: the action had to begin by ", CibTime(FromProto(action.not_after())),
-                                ", and this host's clock says ", CibTime(clock_.WallNow())));
+    v1::ActionResult late =
+        Refused(absl::StrCat("too late: the action had to begin by ", CibTime(FromProto(action.not_after())),
+                             ", and this host's clock says ", CibTime(clock_.WallNow())));
+    *late.mutable_ended_at() = ToProto(clock_.WallNow());  // the coordinator tells a wrong clock by it
+    return late;
   }
   if (const std::string problem = FieldProblem(action); !problem.empty()) return Refused(problem);
   absl::Status durable = log_.RaiseEpoch(action.epoch());
@@ -354,7 +357,7 @@ Task<v1::ActionResult> Actor::SweepOnce(Job& job) {
   markers_.Begin();
   ends_in_silence_ = options_.is_left_alone && options_.is_left_alone();
   const SweepReport host = co_await SweepHost(job.tools, leases_, options_.paths, kHostGrace, ends_in_silence_);
-  const SweepReport cib = co_await SweepCib(job.cib, leases_, kCibGrace, began_at_, ends_in_silence_);
+  const SweepReport cib = co_await SweepCib(job.cib, leases_, kCibGrace, began_at_, ends_in_silence_, options_.node);
   ends_in_silence_ = false;
   const absl::Status host_status = Tell(host);
   const absl::Status cib_status = Tell(cib);

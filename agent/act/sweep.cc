@@ -40,6 +40,15 @@ std::vector<v1::CibEntryFact> Ended(const CibDocument& cib, const LeaseStore& le
   return ended;
 }
 
+// Leaves in `ended` what this host's clock has armed since its boot, and what is over by no clock.
+void KeepOwn(const LeaseStore& leases, bool in_silence, std::vector<v1::CibEntryFact>* ended) {
+  std::erase_if(*ended, [&](const v1::CibEntryFact& entry) {
+    if (in_silence && EndsInSilence(leases, entry.id())) return false;
+    const v1::LeaseRecord* const record = leases.Find(entry.id());
+    return record == nullptr || record->boot_id() != leases.boot_id();
+  });
+}
+
 // HAProxy's own check has to decide when clients come: nobody here knows whether the node serves. Without one the
 // server waits for its timer, which fires when the node has had its time to start.
 Task<bool> MayEndInSilence(Tools& tools, v1::LeaseRecord record) {
@@ -93,17 +102,19 @@ Task<SweepReport> SweepHost(Tools& tools, LeaseStore& leases, HostPaths paths, a
 }
 
 Task<SweepReport> SweepCib(Cib& cib, LeaseStore& leases, absl::Duration grace, absl::Time over_since,
-                           bool in_silence) {
+                           bool in_silence, std::string node) {
   SweepReport report;
   absl::StatusOr<CibDocument> document = co_await cib.Read();
   if (cib.IsNoClusterNode(document.status()) && !HasCibLease(leases)) co_return report;
   report.status = document.status();
   if (!document.ok()) co_return report;
   const absl::Time before = cib.tools().clock().WallNow() - grace;
-  const std::vector<v1::CibEntryFact> ended = Ended(*document, leases, before, in_silence);
+  std::vector<v1::CibEntryFact> ended = Ended(*document, leases, before, in_silence);
   if (!ended.empty() || HasCibLease(leases)) {
-    report.status = co_await cib.CheckQuorum();
-    if (!report.status.ok()) co_return report;
+    const absl::StatusOr<std::string> dc = co_await cib.QuorateDc();
+    report.status = dc.status();
+    if (!dc.ok()) co_return report;
+    if (!node.empty() && *dc != node) KeepOwn(leases, in_silence, &ended);
   }
   for (const v1::CibEntryFact& entry : ended) {
     const std::string xpath = XpathOf(entry);

@@ -40,8 +40,11 @@ Task<SweepReport> SweepHost(Tools& tools, LeaseStore& leases, HostPaths paths, a
 // not in the CIB (any more). A rule in the CIB outlives a reboot, so it is left until its end. With quorum only; OK
 // where this host is no cluster node and has no such record. Leases armed from `over_since` on are of acts that have
 // ended; of others an act may still be under way for a minute. `in_silence`: as SweepHost has it, of those recorded here.
+// With `node`, this host's name, only the DC removes what was not recorded here in this boot: Pacemaker ends rules by the
+// DC's clock, and a node that boots with a wrong one would take everything for expired.
 Task<SweepReport> SweepCib(Cib& cib, LeaseStore& leases, absl::Duration grace,
-                           absl::Time over_since = absl::InfiniteFuture(), bool in_silence = false);
+                           absl::Time over_since = absl::InfiniteFuture(), bool in_silence = false,
+                           std::string node = "");
 
 }  // namespace jettyfleet
 

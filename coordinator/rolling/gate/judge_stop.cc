@@ -161,10 +161,13 @@ std::string FailedAct(const Operation& op, const NodeVisit& visit) {
   return "";
 }
 
-// A lease whose end does not fit the host's answer was armed by a clock that is off.
+// A lease whose end does not fit the host's answer was armed by a clock that is off. One that is far ahead refuses
+// everything as too late.
 std::string ClockProblem(const Operation& op) {
   for (const IssuedAction& action : op.actions) {
-    if (action.undo || !action.Answered(v1::ActionResult::OUTCOME_DONE) || !action.result.has_ended_at()) continue;
+    const bool tells =
+        action.Answered(v1::ActionResult::OUTCOME_DONE) || action.Answered(v1::ActionResult::OUTCOME_REFUSED);
+    if (action.undo || !tells || !action.result.has_ended_at()) continue;
     const absl::Time ended = FromProto(action.result.ended_at());
     if (ended < action.issued_at - kClockTolerance || ended > action.ended_at + kClockTolerance) {
       return absl::StrCat("the clock of ", action.host, " is off by ",
@@ -311,10 +314,10 @@ void JudgeVisit(const NodeVisit& visit, Turn* turn) {
       mends ? MendingProblem(turn->op, turn->view, visit) : MembershipProblem(turn->op, turn->view, visit);
   if (!membership.empty()) return turn->Stop(Stop::CAUSE_CLUSTER, membership);
   if (visit.step < v1::NODE_STEP_DRAIN) return;
-  const std::string failed = FailedAct(turn->op, visit);
-  if (!failed.empty()) return turn->Stop(Stop::CAUSE_ACTION_FAILED, failed);
   const std::string clock = ClockProblem(turn->op);
   if (!clock.empty()) return turn->Stop(Stop::CAUSE_CLUSTER, clock);
+  const std::string failed = FailedAct(turn->op, visit);
+  if (!failed.empty()) return turn->Stop(Stop::CAUSE_ACTION_FAILED, failed);
   // A node that catches up takes nobody's place.
   const bool is_out_by_us = !turn->op.spec.rollout().catches_up() && !mends;
   if (is_out_by_us && IsBetween(visit.step, v1::NODE_STEP_DRAIN, v1::NODE_STEP_LEAVE)) {

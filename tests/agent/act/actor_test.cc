@@ -282,6 +282,24 @@ TEST_F(ActorTest, WhatHasEndedIsClearedAway) {
   EXPECT_FALSE(std::filesystem::exists(LeasePath("jettyfleet-op-1-node-01")));
 }
 
+TEST_F(ActorTest, OnlyTheDcsClockEndsWhatWasNotArmedHere) {
+  RemoveLock();
+  v1::Action lock = NewAction();
+  lock.mutable_acquire_lock()->set_holder("uuid-a");
+  lock.mutable_acquire_lock()->mutable_duration()->set_seconds(60);
+  ASSERT_THAT(Execute(lock), IsDone());
+  ASSERT_THAT(Execute(Evict()), IsDone());
+  clock_.Advance(absl::Hours(2));
+  for (const bool is_dc : {false, true}) {
+    options_.node = is_dc ? "node-02" : "node-03";
+    Restart();
+    actor_->SweepNow();
+    Settle();
+    EXPECT_FALSE(cluster_.Has("//rsc_location"));
+    EXPECT_EQ(cluster_.Has("//cluster_property_set[@id='jettyfleet-lock']"), !is_dc);
+  }
+}
+
 TEST_F(ActorTest, WhatEndsInSilenceIsGivenBackWhenNobodyIsHeard) {
   bool alone = false;
   options_.is_left_alone = [&alone] { return alone; };

@@ -37,6 +37,17 @@ TEST(Decide, RefusesAHoldThatIsTooShort) {
             "stop DEADLINE: only 11s of the lease are left after draining node-01; use a longer lease\n");
 }
 
+TEST(Decide, ARefusalTellsOfAClockThatIsAhead) {
+  const absl::Time now = Noon() + absl::Seconds(8);
+  std::vector<v1::JournalRecord> records = Visiting(v1::NODE_STEP_DRAIN);
+  records.push_back(Issued("d-1/node-01/before-node-03/1.1", "node-03", "node-01", {}, false, now));
+  records.push_back(EndedWith("d-1/node-01/before-node-03/1.1", v1::ActionResult::OUTCOME_REFUSED));
+  *records.back().mutable_at() = ToProto(now);
+  *records.back().mutable_action_ended()->mutable_result()->mutable_ended_at() = ToProto(now + absl::Hours(2));
+  const std::string decided = Show(Decide(OperationFrom(records, Noon()), HealthyView(now), {}, now));
+  EXPECT_NE(decided.find("stop CLUSTER: the clock of node-03 is off by 2h"), std::string::npos) << decided;
+}
+
 TEST(Decide, AnEndedOperationDecidesNothing) {
   v1::JournalRecord ended;
   ended.mutable_operation_ended();
