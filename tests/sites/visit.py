@@ -102,7 +102,7 @@ def visit(lab: Lab, site: Site, operation: Operation, person: Administrator) -> 
 
 @contextlib.contextmanager
 def _goes_on(lab: Lab, one: Meanwhile, unit: str) -> Iterator[None]:
-    """As a unit of the host: a command from outside would be stopped when the host shuts down, and hold up its reboot."""
+    """As a unit of the host: a command from outside would be stopped at a shutdown, and hold up the reboot."""
     lab.must(one.host, "systemd-run", "-q", "--collect", f"--unit={unit}", "--setenv=HOME=/root", "sh", "-c",
              f"exec >/dev/null 2>&1; {one.commands}")
     try:

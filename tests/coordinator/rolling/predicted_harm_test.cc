@@ -185,7 +185,8 @@ TEST_F(PredictedHarmTest, AConstraintThatPrefersTheNodeIsNamed) {
   location->set_resource("web-clone");
   location->set_node("node-01");
   location->set_score("INFINITY");
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false), HasSubstr("constraint cli-prefer-web prefers node-01"));
+  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false),
+              HasSubstr("constraint cli-prefer-web prefers node-01"));
   location->set_score("-INFINITY");
   EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false), HasSubstr("names a clone without interleave"));
 }
@@ -198,7 +199,8 @@ TEST_F(PredictedHarmTest, OnceItHasBegunAResourceOfOthersMayMove) {
   v1::PrimitiveFact* const db = view_.nodes["node-02"].report.mutable_cib()->add_primitives();
   db->set_id("db");
   db->set_virtual_address("192.0.2.1");
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("db on node-03")) << "clients connect there";
+  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("db on node-03"))
+      << "clients connect there";
   predicted = Transition({"stop web node-01", "stop db node-03"}, kOthers);
   db->clear_virtual_address();
   EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("db on node-03")) << "it runs nowhere";
