@@ -120,7 +120,8 @@ Task<absl::Status> CheckFencing(Tools& tools, CibDocument cib, std::string node)
   if (!listed.status.ok() || !devices.ok()) {
     co_return Unknown("cannot find out which fence devices are registered: stonith_admin", listed);
   }
-  if (*devices == 0) {
+  // stonith_admin does not list another node's watchdog.
+  if (*devices == 0 && !cib.FencesByWatchdog()) {
     co_return absl::FailedPreconditionError(absl::StrCat("no fence device that is registered can reach ", node));
   }
   co_return absl::OkStatus();

@@ -116,6 +116,13 @@ TEST_F(FaultGateTest, AUnitThatIsNotTheClusters) {
   AllAreRefused(all, "the cluster has no resource systemd:jetty9");
 }
 
+TEST_F(FaultGateTest, AWatchdogIsNoDeviceThatOthersSee) {
+  cluster_.node.devices.clear();
+  cluster_.Append("//cluster_property_set", R"(<nvpair id="w" name="have-watchdog" value="true"/>)");
+  cluster_.Append("//cluster_property_set", R"(<nvpair id="t" name="stonith-watchdog-timeout" value="40"/>)");
+  EXPECT_THAT(Execute(Fence("node-03")), IsDone());
+}
+
 TEST_F(FaultGateTest, FencingThatDoesNotBringTheNodeBack) {
   cluster_.node.devices.clear();
   AllAreRefused(WithFencing(), "no fence device that is registered can reach");
