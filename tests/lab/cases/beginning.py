@@ -39,5 +39,5 @@ def bring_there(lab, bare):
             idle(lab)
         elif not there and not bare:
             applied = lab.jettyfleet("apply", "-f", f"/root/cluster{'' if number == 1 else f'-{number}'}.yaml", "--why",
-                                     "lab test")
+                                     "lab test", *(("--timeout", "10m") if lab.settings.machines else ()))
             check(applied.code == 0, f"the cluster could not be set up for the test: {applied}")

@@ -14,14 +14,15 @@ NODE = "node-03"
 WHY = ("--why", "lab test")
 # Jetty takes a minute to start on an emulated processor.
 PATIENT = ("--step-deadline", "8m", "--lease", "15m", "--gate-deadline", "3m", "--change-timeout", "2m")
+# A JVM that has just started there answers more slowly than the one before it, for minutes.
+ROLL_OUT = ("rollout", "start", "--bake", "1s", "--budget-slower", "0")
 LONG = 1800
 
 
 def passes(lab, *argv):
     done = lab.jettyfleet(*argv, *PATIENT, *WHY, timeout=LONG)
     check(done.code == 0, str(done))
-    print("".join(f"    {line}\n" for line in done.out.splitlines() if "done after" in line or "PASSED" in line), end="")
-    return done
+    print(*(f"    {line}" for line in done.out.splitlines() if ": done after" in line), sep="\n", flush=True)
 
 
 def boot_id(lab, host):
@@ -54,7 +55,7 @@ def test_a_drill_goes_on_when_the_coordinators_machine_has_power_again(lab):
 def test_full_a_machine_is_evicted_and_gets_a_release(lab):
     passes(lab, "drill", "start", "--scenario", "evict", "--node", NODE, *BRIEF)
     version = f"1.{time.time_ns() // 1_000_000}"
-    passes(lab, "rollout", "start", "--archive", push(lab, wars.counter(version), version), "--bake", "1s")
+    passes(lab, *ROLL_OUT, "--archive", push(lab, wars.counter(version), version))
     check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
     if lab.settings.selinux:
         check(lab.must(NODE, "getenforce").strip() == "Enforcing", "SELinux does not enforce")
@@ -74,6 +75,8 @@ def _newer_kernel(lab):
     """On the lab's mirror."""
     packages = layer.fetched(image.make_for_machines(lab.settings), virtual_disks.KERNEL)
     check(packages, "Debian offers one kernel only, as it does right after a point release")
+    # apt keeps a package back whose recommendations the mirror lacks.
+    lab.write(NODE, "/etc/apt/apt.conf.d/no-recommends", 'APT::Install-Recommends "false";\n')
     with package_archive.on_the_mirror(lab, packages):
         yield
 
@@ -82,7 +85,7 @@ def _newer_kernel(lab):
 def test_full_a_patch_night_boots_a_newer_kernel(lab):
     before = lab.must(NODE, "uname", "-r").strip()
     with _newer_kernel(lab):
-        passes(lab, "rollout", "start", "--task", "os-update", "--bake", "1s")
+        passes(lab, *ROLL_OUT, "--task", "os-update")
     after = lab.must(NODE, "uname", "-r").strip()
     print(f"    uname -r: {before} before, {after} after", flush=True)
     check(lab.run(NODE, "dpkg", "--compare-versions", after, "gt", before).code == 0, f"{after} runs")
@@ -93,7 +96,9 @@ def test_full_a_machine_returns_with_a_wrong_clock(lab):
     """As with an empty battery, or a hardware clock in local time."""
     with bad_days.clock_is_wrong_at_boot(lab, NODE, 2 * 3600):
         lab.must(NODE, "touch", "/run/reboot-required")
-        passes(lab, "rollout", "start", "--task", "os-update", "--node", NODE, "--bake", "1s")
+        night = lab.jettyfleet(*ROLL_OUT, "--task", "os-update", "--node", NODE, *PATIENT, *WHY, timeout=LONG)
+        check(night.code == 1 and f"FAILED: the clock of {NODE} is off by " in night.out, str(night))
+        lab.wait_until("it to have clients all the same", lambda: not lab.leftovers(), 90)
         ahead = float(lab.must(NODE, "date", "+%s")) - time.time()
         check(abs(ahead - 2 * 3600) < 60, f"its clock is {ahead} s ahead")
         found = lab.jettyfleet("check", "--only", "cluster.clocks")

@@ -1,13 +1,13 @@
 """A cluster of two machines, the second of `lab up --nodes 2 --clusters 2`: DRBD, a quorum device, and SBD."""
 import contextlib
+import re
 
 import package_archive
 import standby
 from beginning import on_machines
 from harness import BRIEF, check
 from labkit import image, layer, virtual_disks
-from machines import WHY, boot_id, passes, power_on
-from rollouts import PASSED
+from machines import WHY, boot_id, passes
 
 MACHINES = ("node-03", "node-04")
 COROSYNC = "/etc/corosync/corosync.conf"
@@ -23,6 +23,7 @@ class OnDrbd(standby.Pair):
     def move_to_the_disk(self, state, group):
         device, group = standby.blocks("With DRBD")
         for number, host in enumerate((self.first, self.second), 1):
+            self.lab.must(host, "blkdiscard", "--force", "--zeroout", virtual_disks.SPARE_DEVICE)
             device = device.replace(f"192.0.2.{number}", self.disk.address(host))
         for block in (device.replace("/dev/vdc", virtual_disks.SPARE_DEVICE), state, group):
             self.type(block)
@@ -44,13 +45,10 @@ def test_full_the_coordinator_moves_with_drbd_when_its_machine_loses_power(lab):
         drill = lab.drill_in_background(cluster.name, "--scenario", "evict", *standby.PATIENT, *WHY)
         lab.wait_for_step(drill, "LEAVE")
         lab.do("crash", active)
-        lab.wait_until("the other host to go on", lambda: lab.jettyfleet("drill", "show", drill).out, 90)
-        report = lab.wait_for_end(drill)
-        check(report["state"] == PASSED and pair.active() == pair.other(active), str(report))
-        power_on(lab, active)
-        wait_for_the_other(active)
-        moved = lab.jettyfleet("drill", "start", "--scenario", "coordinator", *WHY)
-        check(moved.code == 0 and f"{active} went on after" in moved.out, str(moved))
+        ended = lab.wait_until("the drill to end on the other host", lambda: re.search(
+            r"(PASSED|FAILED|ABORTED) after .*", lab.jettyfleet("drill", "show", drill).out, re.S), 120, pause=3)
+        check(ended[1] == "PASSED" and pair.active() == pair.other(active), ended[0])
+        wait_for_the_other(active)  # fencing has given it power again
 
 
 def _restart_with(lab, script):

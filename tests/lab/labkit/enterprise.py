@@ -130,7 +130,8 @@ sed -i 's,stats socket .*,stats socket /var/lib/haproxy/stats,' /etc/haproxy/hap
 
 def above(lower: pathlib.Path) -> str:
     """The layer and what it lies on, as overlays name them."""
-    return layer.above(str(lower), "enterprise", pathlib.Path(__file__).read_bytes() + f"{LIBRARIES}".encode(), _convert)
+    recipe = pathlib.Path(__file__).read_bytes() + f"{LIBRARIES}".encode()
+    return layer.above(str(lower), "enterprise", recipe, _convert)
 
 
 def _convert(root: pathlib.Path) -> None:

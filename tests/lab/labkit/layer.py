@@ -38,6 +38,12 @@ def _make(lower: str, layer: pathlib.Path, change: Callable[[pathlib.Path], None
     shutil.rmtree(building)
 
 
+def in_root(root: pathlib.Path, script: str) -> None:
+    """A shell's script in a root file system that is not booted."""
+    run("unshare", "--mount", "--pid", "--fork", "chroot", str(root), "sh", "-e", timeout=900,
+        text=f"mount -t proc proc /proc\n{script}")
+
+
 class Archive:
     """Debian's archive as a root file system would see it. This machine's apt asks it: a lab's hosts never do."""
 
@@ -67,14 +73,14 @@ class Archive:
     def install(self, packages: Sequence[str], root: pathlib.Path) -> None:
         """No service is started."""
         self.fetch(packages, root / "tmp/packages")
-        run("unshare", "--mount", "--pid", "--fork", "chroot", str(root), "sh", "-e", timeout=900, text="""
-            mount -t proc proc /proc
+        in_root(root, """
             printf '#!/bin/sh\\nexit 101\\n' >/usr/sbin/policy-rc.d && chmod +x /usr/sbin/policy-rc.d
-            DEBIAN_FRONTEND=noninteractive dpkg --force-unsafe-io --force-confold --install /tmp/packages/*.deb </dev/null
+            export DEBIAN_FRONTEND=noninteractive
+            dpkg --force-unsafe-io --force-confold --install /tmp/packages/*.deb </dev/null
             rm -r /usr/sbin/policy-rc.d /tmp/packages""")
 
 
 def fetched(lower: str, package: str) -> list[pathlib.Path]:
     """The files that install the newest version of a package on that root file system, for the lab's mirror."""
-    place = above(lower, f"packages-{package}", b"", lambda root: Archive(root).fetch([package], root / "packages"))
-    return sorted(pathlib.Path(place.split(":")[0], "packages").glob("*.deb"))
+    place = above(lower, f"packages-{package}", b"", lambda root: Archive(root).fetch([package], root / "debs"))
+    return sorted(pathlib.Path(place.split(":")[0], "debs").glob("*.deb"))

@@ -34,7 +34,7 @@ resources:
 {several}load_balancers:
 {load_balancers}traffic:
   url: {url}/counter/
-  requests_per_second: 50
+  requests_per_second: {rate}
   virtual_users: 20
   timeout: 5s
   counter_pattern: 'count=([0-9]+)'
@@ -149,6 +149,7 @@ def _description(lab, cluster, number):
     return DESCRIPTION.format(
         places=lab.settings.places, cluster=cluster.name, number=number, url=_clients_url(lab, cluster),
         several=several.described(lab, cluster),
+        rate=5 if all(map(lab.is_machine, cluster.nodes)) else 50,  # an emulated Jetty alone bears no more
         authorities=f"  authorities: {certificate.AUTHORITY}\n" if lab.settings.shape == "site" else "",
         min_serving=max(1, len(cluster.nodes) - 1), cookie=balancer.COOKIE,
         store="application" if lab.settings.sessions == "redis" else lab.settings.sessions,

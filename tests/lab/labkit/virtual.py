@@ -96,8 +96,8 @@ def _qemu(lab: Lab, host: str) -> list[str]:
         clock = f"{datetime.datetime.fromtimestamp(shown, datetime.timezone.utc):%Y-%m-%dT%H:%M:%S}"
     argv = ["qemu-system-x86_64", "-nodefaults", "-no-user-config", "-display", "none", "-no-reboot", "-qmp", "stdio",
             "-accel", "tcg,thread=multi", "-cpu", "Nehalem", "-smp", "2", "-m", MEMORY, "-rtc", f"base={clock}",
-            "-object", f"memory-backend-memfd,id=memory,size={MEMORY},share=on", "-machine", "q35,memory-backend=memory",
-            "-kernel", str(kernel), "-initrd", str(initrd),
+            "-object", f"memory-backend-memfd,id=memory,size={MEMORY},share=on",
+            "-machine", "q35,memory-backend=memory", "-kernel", str(kernel), "-initrd", str(initrd),
             "-append", KERNEL_OPTIONS + (" security=selinux enforcing=1" if lab.settings.selinux else ""),
             "-chardev", f"file,id=console,append=on,path={folder}/console.log", "-serial", "chardev:console",
             "-chardev", f"socket,id=power,path={folder}/power.sock",

@@ -3,6 +3,7 @@
 The host is prepared in an overlay as any other, and then copied to a disk."""
 from __future__ import annotations
 
+import os
 import pathlib
 import re
 
@@ -16,9 +17,12 @@ KERNEL = "linux-image-cloud-amd64"
 PACKAGES = ["tiny-initramfs", "udev", "kmod", "e2fsprogs", "drbd-utils", "sbd", "corosync-qdevice"]
 INITRD = "AUTO_MODULES=no\nMICROCODE=no\nINCLUDE_MODULES=virtio_pci,virtio_blk\n"
 SELINUX = ["selinux-basics", "selinux-policy-default", "auditd"]
+FOR_JAVA = "setsebool -P -N allow_execmem 1"
+# Under Debian 12's own rules for it Corosync cannot open its log, and does not start.
+UNCONFINED = ["usr/sbin/corosync", "usr/sbin/pacemakerd"]
 # Beside the root, as /dev/vda: Jetty's data, and an empty one for tests. All are sparse files.
-ROOT, DATA, SPARE = "root.img", "jetty-data.img", "spare.img"
-DATA_DEVICE, SPARE_DEVICE = "/dev/disk/by-id/virtio-jetty-data", "/dev/disk/by-id/virtio-spare"
+ROOT, DATA, SPARE = "root.img", "data.img", "spare.img"
+DATA_DEVICE, SPARE_DEVICE = "/dev/disk/by-id/virtio-data", "/dev/disk/by-id/virtio-spare"
 # The host's second network leads to the lab's commands alone. It stays when the host is cut off from the others.
 CONSOLE_ADDRESS, CONSOLE_PEER = "10.99.1.2", "10.99.1.1"
 CONSOLE_MAC = "52:54:00:99:01:02"
@@ -53,8 +57,12 @@ def layers(settings: Settings, lower: str) -> str:
     lower = layer.above(lower, "machine", " ".join([KERNEL, INITRD, *PACKAGES]).encode(), _add_kernel)
     if not settings.selinux:
         return lower
-    return layer.above(lower, "selinux", " ".join(SELINUX).encode(),
-                       lambda root: layer.Archive(root).install(SELINUX, root))
+    return layer.above(lower, "selinux", " ".join([*SELINUX, FOR_JAVA]).encode(), _add_policy)
+
+
+def _add_policy(root: pathlib.Path) -> None:
+    layer.Archive(root).install(SELINUX, root)
+    layer.in_root(root, FOR_JAVA)
 
 
 def _add_kernel(root: pathlib.Path) -> None:
@@ -71,9 +79,14 @@ def make(lab: Lab, host: str) -> None:
     root, folder = lab.root(host), lab.folder(host)
     _configure(lab, host)
     if lab.settings.selinux:
-        run("chroot", str(root), "setfiles", "-F", "/etc/selinux/default/contexts/files/file_contexts", "/")
+        layer.in_root(root, "setfiles -F -e /proc /etc/selinux/default/contexts/files/file_contexts /")
+        for program in UNCONFINED:
+            os.setxattr(root / program, "security.selinux", b"system_u:object_r:bin_t:s0\0")
     if host in lab.nodes:
-        run("umount", f"{root}{lab.settings.places.jetty_base}")
+        # A copy: a container that has started meanwhile may keep the mounted one, with what is not written out yet.
+        base = f"{root}{lab.settings.places.jetty_base}"
+        run("mke2fs", "-q", "-t", "ext4", "-d", base, str(folder / DATA), "256M")
+        run("umount", base)
     run("mke2fs", "-q", "-t", "ext4", "-d", str(root), str(folder / ROOT), "6G")
     run("umount", str(root))
     run("truncate", "-s", "2G", str(folder / SPARE))
@@ -83,7 +96,9 @@ def _configure(lab: Lab, host: str) -> None:
     root, key = lab.root(host), lab.folder(host) / CONSOLE_KEY
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-C", "lab", "-f", str(key))
     (root / "var/lib/jettyfleet-power").mkdir()
-    mounts = ["/dev/vda / ext4 defaults 0 0", f"{POWER_TAG} /var/lib/jettyfleet-power virtiofs defaults 0 0"]
+    mounts = ["/dev/vda / ext4 defaults 0 0"]
+    if not lab.settings.selinux:  # Debian's policy mounts no virtiofs: the other nodes do the fencing then
+        mounts.append(f"{POWER_TAG} /var/lib/jettyfleet-power virtiofs defaults 0 0")
     if host in lab.nodes:
         mounts.append(f"{DATA_DEVICE} {lab.settings.places.jetty_base} ext4 defaults 0 0")
     for name, text in {
