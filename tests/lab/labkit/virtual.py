@@ -129,7 +129,7 @@ def _run_once(lab: Lab, host: str) -> bool:
     socket.unlink(missing_ok=True)
     shares = next((path for path in VIRTIOFSD if os.path.exists(path)), None)
     if not shares:
-        raise LabError("QEMU's virtiofsd is not installed; scripts/install-packages lab")
+        raise LabError("QEMU's virtiofsd is not installed; scripts/install-packages machine")
     with _beside([shares, f"--socket-path={socket}", "-o", f"source={lab.power},cache=none,log_level=warn"]):
         argv = _qemu(lab, host)
         while not socket.exists():
