@@ -24,7 +24,7 @@ from labkit import control_group, network, virtual_disks as disks  # noqa: E402
 from labkit.layout import Lab  # noqa: E402
 from labkit.shell import LabError  # noqa: E402
 
-# Its boot took 129 s on two cores at a load of 14.
+# A boot took 198 s on two cores beside a build.
 BOOT_SECONDS = 400
 MEMORY = "2G"
 # In the host's folder: seconds by which its hardware clock is wrong at the next boot.
