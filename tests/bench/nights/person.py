@@ -10,7 +10,7 @@ from harness import Failure, Lab
 from nights import faults
 
 Command = tuple[str, str]  # the host, and what is typed there
-PATIENCE = 30  # seconds that things are given to come back by themselves
+PATIENCE = 30  # seconds that things are given to come back by themselves; the person then types without a pause
 SOCKET = "/run/haproxy/admin.sock"
 
 
@@ -25,7 +25,7 @@ def wrong(lab: Lab) -> Iterator[Command]:
     members = [node for node in lab.nodes if lab.run(node, "systemctl", "is-active", "-q", "pacemaker").code == 0]
     for node in lab.nodes:
         if node not in members:
-            yield node, f"pcs cluster start {node}"
+            yield node, "pcs cluster start --wait=120"
     for node in lab.nodes if members else []:
         standby = lab.run(members[0], "timeout", "20", "crm_attribute", "--node", node, "--name", "standby", "--query",
                           "--quiet")
@@ -41,15 +41,16 @@ def mend(lab: Lab, works: Callable[[], bool], is_done: Callable[[], bool], again
     """Returns what was typed. `works`: the operation is under way; `is_done`: on every node; `again` begins it anew,
     and returns the command."""
     typed: list[str] = []
-    end = time.monotonic() + 1800
+    end, patience = time.monotonic() + 1800, time.monotonic() + PATIENCE
     while time.monotonic() < end:
-        patience = time.monotonic() + PATIENCE
         while (command := next(wrong(lab), None)) and command[1] != faults.ANSWER and (
                 works() or time.monotonic() < patience):
             time.sleep(1)
         if command:
             typed.append(f"{command[0]}: {command[1]}")
             lab.run(command[0], "sh", "-c", command[1], timeout=180)
+            if command[1] == faults.ANSWER:
+                patience = time.monotonic() + PATIENCE  # the node boots on
         elif works():
             time.sleep(2)
         elif is_done():

@@ -51,3 +51,6 @@
       retries: 30
       delay: 1
       changed_when: false
+    - name: no other node is touched after a failure
+      fail: {msg: "{{ failure }} failed; the node serves again"}
+      when: failure is defined
