@@ -472,7 +472,7 @@ class Coordinator::Parts {
   CheckDesk checks_{
       core_, registry_, agents_, clock_, {.traffic = LookAtTraffic, .judge = JudgeChecks, .overall = OverallOf}};
   OwnDirectories directories_{registry_, checks_};
-  DryRunDesk dry_runs_{registry_, agents_, clock_};
+  DryRunDesk dry_runs_{registry_, agents_, claims_, clock_};
   BackupDesk backups_{core_, journal_.database(), absl::StrCat(settings_.state, "/journal.backup"), clock_};
   HistorySweep sweep_{journal_.history_store(), settings_.retention, clock_};
   const std::function<std::string(const std::string& cluster)> holder_ = [this](const std::string& cluster) {

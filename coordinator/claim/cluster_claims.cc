@@ -10,21 +10,33 @@
 #include "common/random.h"
 
 namespace jettyfleet {
+namespace {
+
+std::string Holds(const std::string& cluster, const Claimant& holder) {
+  return absl::StrCat("cluster ", cluster, " is in use by ", OperationKindOf(holder.id), " ", holder.id, " (",
+                      holder.who, ")");
+}
+
+}  // namespace
 
 void ClusterClaims::Release::operator()(const std::string* cluster) const {
   claims->holders_.erase(claims->holders_.find(*cluster));
 }
 
+std::string ClusterClaims::InUse(const std::string& cluster) const {
+  const auto held = holders_.find(cluster);
+  if (held == holders_.end()) return "";
+  const Claimant& holder = held->second;
+  return absl::StrCat(Holds(cluster, holder),
+                      holder.abort == nullptr ? "; it ends within about a minute, so try again then"
+                                              : absl::StrCat("; follow it with '", FollowCommand(cluster, holder.id),
+                                                             "' or abort it with '", AbortCommand(holder.id), "'"));
+}
+
 absl::StatusOr<ClusterClaims::Claim> ClusterClaims::Take(const std::string& cluster, Claimant claimant) {
   if (const auto held = holders_.find(cluster); held != holders_.end()) {
-    const Claimant& holder = held->second;
-    const std::string holds = absl::StrCat("cluster ", cluster, " is in use by ", OperationKindOf(holder.id), " ",
-                                           holder.id, " (", holder.who, ")");
-    NoteRefusal(cluster, claimant, holds);
-    return absl::FailedPreconditionError(absl::StrCat(
-        holds, holder.abort == nullptr ? "; it ends within about a minute, so try again then"
-                                       : absl::StrCat("; follow it with '", FollowCommand(cluster, holder.id),
-                                                      "' or abort it with '", AbortCommand(holder.id), "'")));
+    NoteRefusal(cluster, claimant, Holds(cluster, held->second));
+    return absl::FailedPreconditionError(InUse(cluster));
   }
   const auto taken = holders_.emplace(cluster, std::move(claimant)).first;
   return Claim(&taken->first, Release{this});

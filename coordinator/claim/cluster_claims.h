@@ -42,8 +42,10 @@ class ClusterClaims {
   // Borrowed; they outlive it.
   ClusterClaims(Journal& journal, const Clock& clock) : journal_(journal), clock_(clock) {}
 
-  // FailedPrecondition, in one line: which operation holds the cluster, and how that one ends. The journal has it as an
-  // event.
+  // One line that says which operation holds the cluster, and how that one ends; empty: none does.
+  std::string InUse(const std::string& cluster) const;
+
+  // FailedPrecondition, with that line. The journal has it as an event.
   absl::StatusOr<Claim> Take(const std::string& cluster, Claimant claimant);
 
   // The id of the operation that holds it; empty: none does.

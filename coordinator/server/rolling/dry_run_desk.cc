@@ -5,7 +5,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
-#include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/rolling/gate/gate.h"
@@ -57,8 +56,14 @@ void DryRunDesk::DryRun(v1::DrillSpec spec, v1::DryRunDrillResponse* response, D
   const absl::Time now = clock_.WallNow();
   Run run;
   run.id = NewOperationId(kIdPrefix, now);
+  // The gate would take the lock and the leases of a running operation for leftovers.
+  const std::string in_use = claims_.InUse(spec.cluster());
   for (v1::PlannedVisit& visit : *visits) {
-    for (const GateProblem& problem : GateNow(spec, view, run.id, visit.node(), now)) visit.add_gate(problem.text);
+    if (in_use.empty()) {
+      for (const GateProblem& problem : GateNow(spec, view, run.id, visit.node(), now)) visit.add_gate(problem.text);
+    } else {
+      visit.add_gate(in_use);
+    }
     *response->add_visits() = std::move(visit);
   }
   response->set_unseen_balancer(UnseenBalancer(view.description, spec.resource()));

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "common/clock.h"
+#include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/server/agent/agents.h"
 #include "proto/action.pb.h"
@@ -24,8 +25,8 @@ class DryRunDesk {
   using Done = std::function<void(grpc::Status)>;
 
   // All are borrowed and outlive it.
-  DryRunDesk(Registry& registry, Agents& agents, const Clock& clock)
-      : registry_(registry), agents_(agents), clock_(clock) {}
+  DryRunDesk(Registry& registry, Agents& agents, const ClusterClaims& claims, const Clock& clock)
+      : registry_(registry), agents_(agents), claims_(claims), clock_(clock) {}
 
   // `spec` names a known cluster. `done` is called once on the core, after 10 s at the latest for each node;
   // `response` lives until then. A node that Pacemaker's word was not had of is in it, with the reason.
@@ -51,6 +52,7 @@ class DryRunDesk {
 
   Registry& registry_;
   Agents& agents_;
+  const ClusterClaims& claims_;
   const Clock& clock_;
   uint64_t next_ = 1;
   std::map<uint64_t, Run> runs_;

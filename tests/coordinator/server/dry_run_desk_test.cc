@@ -13,6 +13,7 @@
 #include "coordinator/core/core_loop.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/coordinator/fake_agents.h"
+#include "tests/testing/journal/memory_journal.h"
 
 namespace jettyfleet {
 namespace {
@@ -68,7 +69,9 @@ class DryRunDeskTest : public testing::Test {
     return answer;
   }();
   std::vector<std::string> asked_;
-  DryRunDesk desk_{registry_, agents_, SystemClock()};
+  MemoryJournal journal_;
+  ClusterClaims claims_{journal_, SystemClock()};
+  DryRunDesk desk_{registry_, agents_, claims_, SystemClock()};
   v1::DryRunDrillResponse response_;
   std::thread thread_;
 };
@@ -103,6 +106,16 @@ TEST_F(DryRunDeskTest, WhatTheGateWouldSay) {
   Dc(registry_.Find("c"))->set_maintenance_mode(true);
   ASSERT_TRUE(DryRun(Spec(v1::SCENARIO_EVICT)).ok());
   EXPECT_THAT(response_.visits(0).gate(), ElementsAre(HasSubstr("maintenance mode")));
+}
+
+TEST_F(DryRunDeskTest, TheLockOfARunningOperationIsNoLeftover) {
+  *registry_.Find("c") = HealthyView(SystemClock().WallNow());
+  ASSERT_TRUE(DryRun(Spec(v1::SCENARIO_EVICT)).ok());
+  EXPECT_THAT(response_.visits(0).gate(), ElementsAre(HasSubstr("'jettyfleet restore c'")));
+  response_.Clear();
+  const auto claim = claims_.Take("c", {.id = "d-20261122-235901-3f9c", .who = "operator admin"});
+  ASSERT_TRUE(DryRun(Spec(v1::SCENARIO_EVICT)).ok());
+  EXPECT_THAT(response_.visits(0).gate(), ElementsAre(HasSubstr("is in use by drill d-20261122-235901-3f9c")));
 }
 
 TEST_F(DryRunDeskTest, APredictionThatIsNotHadSaysWhy) {
