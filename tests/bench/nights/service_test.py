@@ -1,6 +1,7 @@
 import unittest
+from xml.etree import ElementTree
 
-from nights import service, tables
+from nights import picture, service, tables
 
 UP, OUT = True, False
 
@@ -30,6 +31,17 @@ class ServiceTest(unittest.TestCase):
                     "requests": 1000, "minutes_out": 2.0, "typed": ["again"]}
         shown = tables.power_cuts([cut([], 0), cut(["first"], None), cut(["first"], 7)])
         self.assertIn("| a careful playbook | 3 | 2 | 1 | median 7 s, at most 7 s | 3 of 3,000 | 2.0 | 1.0 |", shown)
+
+    def test_the_picture_has_a_night_with_a_node_out_until_its_host_is_back(self):
+        def night(out, outages):
+            return {"contender": "jettyfleet", "work": "patch", "fault": "power", "out_at_fault": out, "began": 100,
+                    "fault_at": 110, "person_at": 140, "back_after": 20, "outages": outages}
+        drawn = ElementTree.fromstring(picture.picture([
+            night([], {"missed": []}), night(["<first>"], {"<first>": [(110, 130), (150, 160)]})]))
+        self.assertIn("<first>", [part.text for part in drawn])
+        serves, out = [float(part.get("width")) for part in drawn
+                       if part.get("fill") in (picture.SERVES, picture.OUT)][:-2]  # the last two are the legend
+        self.assertAlmostEqual(out / serves, 20 / 40, places=2)
 
 
 if __name__ == "__main__":
