@@ -16,7 +16,6 @@ KINDS = ("failed", "broken_reports", "broken_uploads")  # as tests/lab/client.py
 # "MODULE.NAME KIND=N ..." a line: a test that harms clients, and the most that it may. "MODULE.NAME unknown": nobody
 # has measured it.
 ALLOWED = pathlib.Path(__file__).resolve().parent / "harm.txt"
-BY_CHANCE = 4
 
 
 def excess(test: str, felt: Mapping[str, int], allowed: str) -> str:
@@ -31,16 +30,12 @@ def excess(test: str, felt: Mapping[str, int], allowed: str) -> str:
 
 
 def entered(log: str, allowed: str) -> str:
-    """`allowed` with room for what was felt in the log's tests. Chance decides which requests are under way at a fault,
-    and the machine how long it lasts. So a test that did more harm than it may gets twice as much and `BY_CHANCE`; one
-    without numbers gets that of every kind."""
+    """`allowed` with the most of what it grants and what was felt in the log's tests."""
     entries = {line.split()[0]: line.split()[1:] for line in allowed.splitlines() if line.strip()}
     for test, felt in _felt(log):
-        most = _most([word for word in entries.get(test, []) if word != "unknown"])
-        beyond = [kind for kind in KINDS if felt.get(kind, 0) > most.get(kind, 0)]
-        for kind in KINDS if beyond and not most else beyond:
-            most[kind] = 2 * felt.get(kind, 0) + BY_CHANCE
-        entries[test] = [f"{kind}={most[kind]}" for kind in KINDS if kind in most]
+        before = _most([word for word in entries.get(test, []) if word != "unknown"])
+        most = {kind: max(felt.get(kind, 0), before.get(kind, 0)) for kind in KINDS}
+        entries[test] = [f"{kind}={number}" for kind, number in most.items() if number]
     return "".join(f"{' '.join([test, *words])}\n" for test, words in entries.items() if words)
 
 

@@ -20,10 +20,7 @@ class HarmTest(unittest.TestCase):
     def test_what_was_felt_is_entered(self) -> None:
         alone = ("  lab  RUN   faults.new\n    clients: {'answers': 900, 'failed': 2, 'first': 'a: b'}\n"
                  "  lab  PASS  faults.new (9.1 s)\n  lab  RUN   faults.kills\n    clients: {'failed': 7}\n")
-        self.assertEqual(entered(alone, ALLOWED), "faults.kills failed=40 broken_reports=1\n"
-                         "faults.new failed=8 broken_reports=4 broken_uploads=4\n")
-        more = "  lab  RUN   faults.kills\n    clients: {'failed': 7, 'broken_reports': 2}\n"
-        self.assertEqual(entered(more, ALLOWED), "faults.kills failed=40 broken_reports=8\nfaults.new unknown\n")
+        self.assertEqual(entered(alone, ALLOWED), "faults.kills failed=40 broken_reports=1\nfaults.new failed=2\n")
         suite = ("  lab  FAIL  faults.new (5 s on tests-1), once more on a fresh lab\n    clients: {'failed': 99}\n"
                  "  lab  PASS  faults.new (9.1 s on tests-2)\n    clients: {'failed': 0, 'broken_uploads': 0}\n")
         self.assertEqual(entered(suite, ALLOWED), "faults.kills failed=40 broken_reports=1\n")
