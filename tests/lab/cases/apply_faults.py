@@ -7,6 +7,7 @@ from beginning import on_a_bare_cluster
 from half_made import YAML
 from harness import check
 from pacemaker import clone_of, pcs
+from suite import harm
 
 
 def _apply_until(lab, words):
@@ -98,6 +99,7 @@ def _in_a_minority(lab, node):
     peer = next(other for other in lab.nodes if other != node)
     pcs(lab, "property", "set", "stonith-enabled=false")
     try:
+        lab.harms(harm.CUT)  # without quorum it stops its instance
         lab.must(node, "nft", "add", "table", "inet", "cut")
         for hook in ("input", "output"):
             side = "saddr" if hook == "input" else "daddr"

@@ -8,6 +8,7 @@ import contextlib
 from beginning import on_nodes_alike
 from half_made import YAML
 from harness import Failure, check
+from suite import harm
 
 NODE, OTHER = "node-02", "node-03"
 CHANGED = "/root/changed.yaml"
@@ -131,11 +132,13 @@ def test_full_checks_of_the_cluster(lab):
          _sh(lab, NODE, "systemctl enable -q pacemaker"), [NODE]))
     _fires(lab, {"cluster.maintenance": "maintenance-mode is true"},
            _pcs(lab, "property", "set", "maintenance-mode=true"), _pcs(lab, "property", "set", "maintenance-mode=false"))
+    lab.harms(harm.CUT)
     _fires(lab, {"cluster.leftovers": "cli-ban", "resource.instances": "2 of 3"},
            lambda: lab.must(lab.nodes[0], "pcs", "resource", "ban", "jetty-clone", NODE),
            _pcs(lab, "resource", "clear", "jetty-clone"))
     _fires(lab, {"cluster.agents": "no agent"}, _sh(lab, NODE, "systemctl stop jettyfleet-agent"),
            _sh(lab, NODE, "systemctl start jettyfleet-agent"), [NODE])
+    lab.harms(harm.CUT)
     _fires(lab, {"cluster.failures": "fail count"},
            # Not crm_resource --fail: Pacemaker forgets that at once when the resource was changed before.
            _sh(lab, NODE, "kill -9 $(systemctl show -P MainPID jetty9)"),
@@ -165,6 +168,7 @@ def test_full_checks_of_quorum_and_the_ring(lab):
                 node, "crm_node", "-p").out for node in lab.nodes), 60)
         lab.must(others[0], "pcs", "property", "set", "no-quorum-policy=stop")
         lab.must(others[0], "pcs", "property", "set", "stonith-enabled=true")
+    lab.harms(harm.errors(20))  # when the parts meet again, Pacemaker may restart instances
     _fires(lab, {"cluster.one-dc": f"{cut_off} names {cut_off}", "cluster.ring": "does not reach",
                  "cluster.quorum-margin": "losing one more node", "cluster.fencing": "stonith-enabled is false",
                  "cluster.nodes": "offline"}, broken, mended)
@@ -180,6 +184,7 @@ def test_full_checks_of_quorum_and_the_ring(lab):
         lab.wait_until("quorum", lambda: "Quorate:          Yes" in lab.run("node-01", "corosync-quorumtool", "-s").out, 60)
         lab.wait_until("a DC", lambda: lab.run("node-01", "pcs", "property", "set", "no-quorum-policy=stop").code == 0, 60)
         lab.wait_until("every node to serve", lambda: lab.serving() == lab.nodes, 90)
+    lab.harms(2 * harm.CUT)
     _fires(lab, {"cluster.quorum": ""}, stop_two, start_two)
 
 
@@ -223,6 +228,7 @@ def test_checks_of_the_unit(lab):
 
 
 def test_full_checks_of_the_resource(lab):
+    lab.harms(harm.CUT)
     _fires(lab, {"resource.clone-settings": "clone-max is 2"}, _pcs(lab, "resource", "meta", "jetty-clone", "clone-max=2"),
            _pcs(lab, "resource", "meta", "jetty-clone", "clone-max=3"))
     _fire_together(
@@ -234,7 +240,9 @@ def test_full_checks_of_the_resource(lab):
          _pcs(lab, "constraint", "delete", f"location-jetty-clone-{NODE}-50"), None),
         ({"resource.healthy": "unmanaged"}, _pcs(lab, "resource", "unmanage", "jetty"),
          _pcs(lab, "resource", "manage", "jetty"), None))
+    lab.harms(2 * harm.CUT)
     _fires(lab, {"resource.cloned": "is not cloned"}, _pcs(lab, "resource", "unclone", "jetty"), _described(lab))
+    lab.harms(harm.errors(30))
     _fires(lab, {"resource.exists": "no resource runs"}, _pcs(lab, "resource", "delete", "jetty-clone"), _described(lab))
 
 
@@ -269,6 +277,7 @@ def _restart_jetty(lab, *nodes):
 
 
 def test_full_checks_of_ports(lab):
+    lab.harms(8 * harm.CUT)  # seven restarts and a standby
     pid = lab.must(NODE, "systemctl", "show", "-P", "MainPID", "jetty9").strip()
     with _maintenance(lab):
         _fires(lab, {"ports.bound": "NOT bound", "http.answers": ""}, lambda: lab.must(NODE, "python3", "-c", SHUT, pid),
@@ -305,6 +314,7 @@ def test_full_checks_of_ports(lab):
 
 
 def test_checks_of_http(lab):
+    lab.harms(3 * harm.WRONG_ANSWERS)  # the archive is gone once, and deployed anew twice
     _fires(lab, {"http.answers": "404", "identity.archives": "none", "routing.up": NODE},
            _sh(lab, NODE, f"mv {WAR} /root/"), _sh(lab, NODE, f"cp -p /root/counter.war {WAR}.new && mv {WAR}.new {WAR}"))
     try:
@@ -349,6 +359,7 @@ def test_checks_of_paths(lab):
 def test_checks_of_identity(lab):
     stale = "python3 -c \"import shutil,zipfile; shutil.copy2('/root/kept.war', '/root/stale.war'); " \
             "zipfile.ZipFile('/root/stale.war', 'a').writestr('old.txt', 'the old one')\""
+    lab.harms(2 * harm.WRONG_ANSWERS)  # the archive is deployed anew twice
     _fires(lab, {"identity.archives": "counter.war"},
            _sh(lab, NODE, f"cp -p {WAR} /root/kept.war && {stale} && cp -p /root/stale.war {WAR}.new && mv {WAR}.new {WAR}"),
            _sh(lab, NODE, f"cp -p /root/kept.war {WAR}.new && mv {WAR}.new {WAR}"))
@@ -443,6 +454,7 @@ def test_checks_of_routing(lab):
 
     def ask(command):
         return _sh(lab, balancer, f"echo '{command}' | socat - /run/haproxy/admin.sock")
+    lab.harms(harm.errors(1))  # the stranger's port is closed
     _fires(lab, {"sessions.affinity": "lost", "routing.servers": "belongs to no node in the description",
                  "routing.own-checks": "L4OK"},
            haproxy("sed -i -e '/cookie JFSRV/d' -e '/option httpchk/d' "

@@ -6,6 +6,7 @@ from harness import check
 from labkit import wars
 from recover import after_failed_probes, cleanup, described, until_another_serves
 from rollouts import FAILED, PASSED, back_of, push
+from suite import harm
 
 NODE = "node-02"
 # 300 requests/s to a page that the test traffic never asks for: "SECONDS REQUESTS ERRORS" every half second.
@@ -80,6 +81,7 @@ def test_full_of_an_instance_whose_threads_are_blocked_the_dumps_are_kept(lab):
         ask = "curl -s -m 300 http://localhost:8080/counter/block.jsp >/dev/null 2>&1"
         lab.must(NODE, "sh", "-c", f"for i in $(seq 260); do {ask} & done")
     with described(lab, after_failed_probes(lab, 5)):
+        lab.harms(harm.HANG)
         events = until_another_serves(lab, block, 200)
         cleanup(lab)
     check("evidence" in events, events)

@@ -5,6 +5,7 @@ from follow import Visitors
 from harness import check
 from labkit import wars
 from rollouts import FAILED, PASSED, back_of, push, same_everywhere
+from suite import harm
 
 
 def _version():
@@ -52,6 +53,7 @@ def test_full_one_that_lives_on_without_memory_is_taken_back(lab):
 def test_full_one_that_dies_after_it_has_passed_goes_back_at_the_first_try(lab):
     """On every node, one after the other, and again and again; and one node is off by then."""
     before = same_everywhere(lab)
+    lab.harms(harm.errors(60))  # all instances may be dead at once
     rollout = lab.rollout_in_background("--archive", push(lab, wars.ends_jetty(_version(), after_s=90)), "--bake", "0s",
                                         "--baseline", "1s", "--why", "lab test")
     report = lab.wait_for_end(rollout, 400)

@@ -3,9 +3,11 @@ import time
 
 from harness import Failure, check
 from killers import kill_everything_of_ours, start_everything_of_ours
+from suite import harm
 
 
 def test_a_gate_refuses_with_one_node_down(lab):
+    lab.harms(harm.CUT)
     lab.must("node-02", "pcs", "node", "standby", "node-02", "--wait=60")
     try:
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--why", "must be refused")
@@ -69,6 +71,7 @@ def test_full_the_dc_crashed_mid_drill(lab):
     other = next(node for node in lab.nodes if node != dc)
     drill = lab.drill_in_background("--scenario", "evict", "--node", other, "--lease", "60s")
     lab.wait_for_step(drill, "LEAVE")
+    lab.harms(harm.CUT)
     lab.do("crash", dc)
     try:
         report = lab.wait_for_end(drill)
@@ -88,6 +91,7 @@ def test_full_a_partition_mid_drill(lab):
     visited = next(node for node in lab.nodes if node not in (dc, away))
     drill = lab.drill_in_background("--scenario", "evict", "--node", visited)
     lab.wait_for_step(drill, "LEAVE")
+    lab.harms(harm.HANG)
     lab.do("partition", away)
     try:
         report = lab.wait_for_end(drill)

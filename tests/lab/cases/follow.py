@@ -159,10 +159,10 @@ class Visitors(Follower):
         self.check_alive()
         return json.loads(self.lines()[-1])
 
-    def check_that_nobody_felt_it(self):
+    def check_that_nobody_felt_it(self, but=harm.NONE):
         """That they came all the time, and all were served whole."""
         felt = self.felt()
-        too_much = harm.excess("", felt, "")
+        too_much = but.exceeded_by(felt)
         if too_much or felt["answers"] < 50:
             raise Failure(f"clients felt it: {felt}")
         return felt["answers"]

@@ -2,6 +2,7 @@
 stop, and plans nothing afterwards."""
 from harness import check
 from pacemaker import clone_of, idle, pcs
+from suite import harm
 
 YAML = "/root/cluster.yaml"
 BROKEN = "/run/systemd/system/jetty9.service.d/broken.conf"
@@ -38,6 +39,7 @@ def _mends(lab, *steps, running_go_on=True):
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     primitive, clone = clone_of(lab)
+    lab.harms(2 * harm.CUT)
     pcs(lab, "resource", "unclone", clone)
     idle(lab)
     pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
@@ -52,6 +54,7 @@ def test_several_leftovers_are_mended_by_one_apply(lab):
     primitive, clone = clone_of(lab)
     pcs(lab, "resource", "meta", primitive, "clone-max=2")
     pcs(lab, "resource", "update", primitive, "op", "monitor", "interval=30s")
+    lab.harms(harm.CUT)
     pcs(lab, "resource", "ban", clone, "node-02")
     lab.must("node-02", "systemctl", "enable", "jetty9")
     _mends(lab, f"remove clone-max from {primitive}", "set interval=10s of monitor", "interval is 30s",
@@ -62,6 +65,7 @@ def test_several_leftovers_are_mended_by_one_apply(lab):
 
 def test_full_a_disabled_resource(lab):
     _, clone = clone_of(lab)
+    lab.harms(harm.errors(30))
     pcs(lab, "resource", "disable", clone)
     _mends(lab, "remove target-role")
 
@@ -80,6 +84,7 @@ def _break(lab, node):
 def _kill(lab, node):
     pid = _processes(lab).get(node)  # 0 would be a process group: the caller's
     check(pid, f"{node} runs no Jetty that could be killed")
+    lab.harms(harm.CUT)
     lab.must(node, "kill", "-9", pid)
 
 
@@ -107,6 +112,7 @@ def test_an_instance_that_cannot_start_is_said_with_its_journal(lab):
 def test_full_an_orphan(lab):
     """A resource that failed to start and was deleted lives on in the cluster's history."""
     primitive, clone = clone_of(lab)
+    lab.harms(harm.errors(60))
     pcs(lab, "resource", "delete", clone)
     idle(lab)
     for node in lab.nodes:
@@ -123,6 +129,7 @@ def test_full_an_orphan(lab):
 
 def test_full_units_that_run_outside_of_the_cluster_go_on(lab):
     _, clone = clone_of(lab)
+    lab.harms(harm.errors(30))
     pcs(lab, "resource", "delete", clone)
     idle(lab)
 

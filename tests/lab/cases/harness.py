@@ -15,6 +15,7 @@ sys.path.insert(0, str(LAB_COMMAND.parent))
 
 from labkit import layout, machine  # noqa: E402
 from labkit.shell import LabError  # noqa: E402
+from suite import harm  # noqa: E402
 
 REPOSITORY = LAB_COMMAND.parent.parent.parent
 # A lab with a machine waits so many times as long: its processor is emulated.
@@ -69,6 +70,11 @@ class Lab:
         # For tests that draw at random; None: their own.
         self.seed, self.rounds = seed, rounds
         self._slower = SLOWER if self.settings.machines else 1
+        self.harm = harm.NONE
+
+    def harms(self, most):
+        """The test is about to do what clients feel. The runner fails it if they feel more than it has named so."""
+        self.harm += most
 
     # ---- the lab itself ------------------------------------------------------------------------------------------
     def namespace(self, host):

@@ -15,6 +15,7 @@ from drill_steps import Steps, Void, clean_again, time_of
 from follow import HTTP_STATES, SERVER_STATES, States
 from harness import Failure, check
 from killers import Killers, check_all_dead, start_everything_of_ours
+from suite import harm
 
 ROUNDS = 20
 # Fewer with something in force, or with the node held out of the cluster in either scenario, would show too little.
@@ -62,6 +63,7 @@ def _active_since(lab, node):
 def _start_time(lab, node):
     """Seconds from Pacemaker's start of the instance to its first HTTP 200."""
     with States(lab, node, HTTP_STATES, lab.url(node)) as http:
+        lab.harms(harm.CUT)
         lab.must(node, "pcs", "node", "standby", node, "--wait=60")
         check(http.good_since(_serves) is None, f"{node} serves in standby")
         lab.must(node, "pcs", "node", "unstandby", node, "--wait=60")

@@ -11,6 +11,7 @@ import time
 from drill_steps import Steps, Void, clean_again, time_of
 from harness import Failure, check
 from killers import Killers, check_all_dead, start_everything_of_ours
+from suite import harm
 
 SAMPLE, ROUNDS = 2, 24
 LEASE = "40s"  # the shortest that a drill takes
@@ -44,6 +45,7 @@ def _round(lab, number, choice):
     steps = STEPS[:-1] if scenario in FENCING else STEPS
     step = choice.choices(steps, [2, 5, 2, 1, 1][:len(steps)])[0]
     delay = choice.uniform(0.0, 2.5 if step == "LEAVE" else 0.5)
+    lab.harms(harm.OF_SCENARIO[scenario])
     with Killers(lab, node if scenario in FENCING else None) as killers:
         try:
             with Steps(lab, STEPS) as steps:

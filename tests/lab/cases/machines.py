@@ -9,6 +9,7 @@ from follow import SERVER_STATES, States
 from harness import BRIEF, check
 from labkit import image, layer, layout, machine, virtual_disks, wars
 from rollouts import PASSED, push
+from suite import harm
 
 NODE = "node-03"
 WHY = ("--why", "lab test")
@@ -53,6 +54,7 @@ def test_a_drill_goes_on_when_the_coordinators_machine_has_power_again(lab):
 
 @on_machines(NODE)
 def test_full_a_machine_is_evicted_and_gets_a_release(lab):
+    lab.harms(harm.Harm(broken_reports=1))
     passes(lab, "drill", "start", "--scenario", "evict", "--node", NODE, *BRIEF)
     version = f"1.{time.time_ns() // 1_000_000}"
     passes(lab, *ROLL_OUT, "--archive", push(lab, wars.counter(version), version))
@@ -66,6 +68,7 @@ def test_full_a_machine_is_evicted_and_gets_a_release(lab):
 @on_machines(NODE)
 def test_full_a_machine_crashes_and_returns(lab):
     boot = boot_id(lab, NODE)
+    lab.harms(harm.CUT)
     passes(lab, "drill", "start", "--scenario", "node-crash", "--allow-fencing", "--node", NODE, *BRIEF)
     check(boot_id(lab, NODE) != boot, "it is the same boot")
 

@@ -4,6 +4,7 @@ import json
 
 from harness import BRIEF, check
 from pacemaker import clone_of, idle, pcs
+from suite import harm
 
 NODE = "node-02"
 
@@ -45,7 +46,9 @@ def _passes_alone(lab, scenario, *options):
 def test_a_return_that_would_restart_the_others_is_refused(lab):
     _, clone = clone_of(lab)
     pcs(lab, "resource", "create", "core", "ocf:pacemaker:Dummy", "clone")
-    pcs(lab, "constraint", "order", "start", "core-clone", "then", "start", clone)
+    # Pacemaker restarts every Jetty if the order is there while core starts or stops.
+    idle(lab)
+    pcs(lab, "constraint", "order", "start", "core-clone", "then", "start", clone, "id=core-first")
     try:
         idle(lab)
         _is_refused(lab, "standby", "Pacemaker would stop", "node-01 and node-03", f"when {NODE} comes back",
@@ -59,6 +62,7 @@ def test_a_return_that_would_restart_the_others_is_refused(lab):
         found = lab.jettyfleet("check", "--only", "resource.interleave")
         check(found.code == 0, str(found))
     finally:
+        pcs(lab, "constraint", "delete", "core-first")
         pcs(lab, "resource", "delete", "core")
         pcs(lab, "resource", "meta", clone, "interleave=")
         idle(lab)
@@ -74,6 +78,7 @@ def test_full_a_failure_that_would_keep_an_instance_off_is_refused(lab):
                     " ".join(advice))
         lab.must(lab.dc(), *advice)
         idle(lab)
+        lab.harms(harm.CUT)
         _passes_alone(lab, "unit-kill")
         failures = lab.run("node-01", "crm_mon", "-1", "--output-as=xml").out
         check("<failure " not in failures, f"a failed action is left: {failures}")

@@ -5,6 +5,7 @@ import time
 from harness import check
 from labkit import wars
 from rollouts import FAILED, PASSED, TARGET, digests, push
+from suite import harm
 
 WEBAPPS = "/var/lib/jetty9/webapps"
 KEPT = f"{WEBAPPS}/.jettyfleet/counter.war"
@@ -58,6 +59,7 @@ def test_a_user_who_puts_links_pipes_and_locks_in_the_way(lab):
     before = digests(lab)
     node = lab.other_than_dc()
     with BrokenInto(lab, node) as jetty:
+        lab.harms(harm.WRONG_ANSWERS)  # the node's archive is gone
         # What is in place cannot be kept: refused before anything is touched.
         for made in (f"ln -s {SECRET}", "ln -s /etc/shadow", "mkfifo"):
             jetty.does(f"rm -f {TARGET} && {made} {TARGET}")

@@ -7,6 +7,7 @@ from follow import Visitors
 from harness import check
 from labkit import wars
 from rollouts import PASSED, TARGET, nobody_felt_it, push, same_everywhere
+from suite import harm
 
 
 def _copied_by_hand(lab, war, nodes):
@@ -37,14 +38,17 @@ def _mended(lab, war, nodes):
 
 
 def test_a_release_mends_nodes_that_serve_nobody(lab):
+    lab.harms(harm.errors(45))
     _mended(lab, wars.does_not_deploy(), lab.nodes)
 
 
 def test_full_a_release_mends_nodes_whose_jetty_does_not_start(lab):
+    lab.harms(harm.errors(60))
     _mended(lab, wars.ends_jetty("0"), lab.nodes)
 
 
 def test_full_a_release_mends_one_node_and_nobody_feels_it(lab):
+    lab.harms(harm.CUT)  # the copy by hand
     nobody_felt_it(lab, _mended(lab, wars.does_not_deploy(), [lab.other_than_dc()]))
 
 

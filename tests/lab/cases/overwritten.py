@@ -9,6 +9,7 @@ from harness import check
 from pacemaker import clone_of, idle
 from rollouts import digests, push
 from labkit import wars
+from suite import harm
 
 PASSED = "OPERATION_STATE_PASSED"
 LOCK = r'cluster_property_set id="jettyfleet-lock"'
@@ -156,6 +157,7 @@ def test_a_node_that_loses_the_mark_of_its_release_gets_it_back(lab):
     node = lab.other_than_dc()
     old = _without_mark(lab.must(dc, "cibadmin", "--query", "--scope", "configuration"), lab, node)
     lab.write(dc, "/run/old-configuration", old)
+    lab.harms(harm.CUT)
     lab.must(dc, "sh", "-c", "cibadmin --replace --scope configuration --xml-pipe < /run/old-configuration")
     began = time.monotonic()
     lab.wait_until(f"{node} to be kept off", lambda: node not in lab.serving(), 30, pause=0.2)

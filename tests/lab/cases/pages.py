@@ -10,6 +10,7 @@ from follow import SERVER_STATES, States
 from harness import REPOSITORY, check
 from labkit import wars
 from pacemaker import idle
+from suite import harm
 
 CONF = "/etc/jettyfleet/coordinator.conf"
 PAGE = "https://localhost:7413"
@@ -98,6 +99,7 @@ def test_full_the_page_names_an_application_soon_after_its_load_balancer_has_lef
     before = lab.must(node, "sh", "-c", f"cp -p {war} /root/kept.war; sha256sum < {war}")
     faults = {"frozen": lambda: lab.must(node, "systemctl", "kill", "--signal=STOP", "jetty9"),
               "500": lambda: deploy(wars.lacks_its_database()), "404": lambda: lab.must(node, "rm", war)}
+    lab.harms(harm.HANG + 3 * harm.WRONG_ANSWERS)
     with _page(lab), Onlooker(lab, f"/cluster/{lab.clusters[0].name}") as page:
         for fault, begin in faults.items():
             with States(lab, lab.load_balancers[0], SERVER_STATES, node) as server:

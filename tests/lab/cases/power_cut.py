@@ -6,6 +6,7 @@ import time
 from follow import SERVER_STATES, Follower, States
 from harness import check
 from labkit import layout, wars
+from suite import harm
 from labkit.disk import Disk
 
 AUTHORITY = "/etc/jettyfleet/authority"
@@ -174,6 +175,7 @@ def test_a_node_that_loses_power_costs_no_get(lab):
         gets.first_line()
         time.sleep(1)
         cut = time.time()
+        lab.harms(harm.CUT)
         lab.do("crash", node)
         try:
             down = lab.wait_until("HAProxy to call it down", lambda: next(

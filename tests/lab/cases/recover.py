@@ -5,6 +5,7 @@ import time
 from half_made import YAML
 from harness import BRIEF, check
 from pacemaker import clone_of
+from suite import harm
 
 AT_ONCE = "/root/recover-at-once.yaml"
 NODE = "node-02"
@@ -20,6 +21,7 @@ def _pid(lab, unit="jetty9"):
 
 def _kill(lab):
     """Returns the events from the kill until the node serves again."""
+    lab.harms(harm.CUT)
     return until_another_serves(lab, lambda pid: lab.must(NODE, "kill", "-9", pid), 120)
 
 
@@ -37,6 +39,7 @@ def described(lab, text):
     lab.write("ops-01", AT_ONCE, text)
     # Pacemaker keeps systemd from restarting what it has started itself, and only that.
     if lab.must(NODE, "systemctl", "show", "-P", "Restart", "jetty9").strip() != "no":
+        lab.harms(harm.errors(20))
         lab.must("node-01", "pcs", "resource", "restart", clone_of(lab)[0])
     try:
         check(lab.jettyfleet("apply", "-f", AT_ONCE, "--why", "lab test").code == 0, "the description was not taken")
@@ -79,6 +82,7 @@ def test_full_what_an_operator_stops_through_the_cluster_is_no_failure(lab):
     text = lab.must("ops-01", "cat", YAML)
     with described(lab, text.replace("monitor_interval: 10s", "monitor_interval: 10s\n    recover: at-once")):
         before = _last(lab)
+        lab.harms(harm.CUT)
         lab.must("node-01", "pcs", "node", "standby", NODE, "--wait=60")
         lab.must("node-01", "pcs", "node", "unstandby", NODE, "--wait=60")
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--node", NODE, "--why", "lab test", *BRIEF)
@@ -89,6 +93,7 @@ def test_full_what_an_operator_stops_through_the_cluster_is_no_failure(lab):
 
 def test_a_frozen_unit_is_told_of_after_its_failed_probes(lab):
     with described(lab, after_failed_probes(lab, 3)):
+        lab.harms(harm.HANG)
         # systemd sends SIGCONT after the SIGTERM of its stop.
         events = until_another_serves(lab, lambda pid: lab.must(NODE, "systemctl", "kill", "--signal=STOP", "jetty9"), 90)
         _check_told_once(events, "no HTTP answer on port 8080")
@@ -111,6 +116,7 @@ def test_full_a_frozen_control_group_is_told_of_and_started_again(lab):
     frozen = time.monotonic()
     with described(lab, after_failed_probes(lab, 3)):
         try:
+            lab.harms(harm.HANG)
             # Its stop may take as long as the unit's TimeoutStopSec.
             events = until_another_serves(lab, lambda pid: lab.must(NODE, "sh", "-c", _FREEZE, "sh", "1"), 180)
         finally:
@@ -124,6 +130,7 @@ def test_full_silence_that_is_meant_is_not_told_of(lab):
     """A drill's frozen unit, and one in maintenance mode."""
     with described(lab, after_failed_probes(lab, 1)):
         before, pid = _last(lab), _pid(lab)
+        lab.harms(2 * harm.HANG)
         drill = lab.jettyfleet("drill", "start", "--scenario", "unit-freeze", "--node", NODE, "--why", "lab test", *BRIEF)
         check(drill.code == 0, str(drill))
         lab.must("node-01", "pcs", "property", "set", "maintenance-mode=true")

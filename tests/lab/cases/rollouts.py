@@ -9,6 +9,7 @@ from half_made import YAML
 from harness import check
 from labkit import wars
 from pacemaker import idle, is_online
+from suite import harm
 
 TARGET = "/var/lib/jetty9/webapps/counter.war"
 STORE = "/var/lib/jettyfleet-coordinator/archives"
@@ -256,6 +257,7 @@ def _releases(lab):
 def test_full_a_node_that_was_off_serves_only_once_it_has_caught_up(lab):
     old = same_everywhere(lab)
     node = lab.other_than_dc()
+    lab.harms(harm.CUT)
     # It leaves the cluster first, so that nobody fences it, which would switch it on again.
     lab.must(node, "pcs", "cluster", "stop", timeout=180)
     lab.do("crash", node)

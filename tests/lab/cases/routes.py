@@ -7,6 +7,7 @@ import time
 from half_made import YAML
 from harness import BRIEF, check
 from killers import check_all_dead, kill_everything_of_ours, start_everything_of_ours
+from suite import harm
 
 NODE = "node-02"
 SAFE = "/root/parallel-safe.yaml"
@@ -87,6 +88,7 @@ def test_what_somebody_did_to_one_load_balancer_is_shown_and_mended(lab):
 
 def test_a_drained_server_stays_out_over_a_reload_and_a_restart_of_haproxy(lab):
     with _drained(lab, "--lease", "5m"):
+        lab.harms(harm.errors(1))  # HAProxy's restart
         for act in ("reload", "restart"):
             for balancer in lab.load_balancers:
                 lab.must(balancer, "systemctl", act, "haproxy")
@@ -134,6 +136,7 @@ def test_a_lease_ends_over_a_restart_of_haproxy_with_all_of_ours_dead(lab):
         kill_everything_of_ours(lab)
         try:
             check_all_dead(lab)
+            lab.harms(harm.errors(1))  # HAProxy's restart
             for balancer in lab.load_balancers:
                 lab.must(balancer, "systemctl", "restart", "haproxy")
             lab.wait_until("every server to be up again", lambda: _statuses(lab) == _everywhere(lab, "UP"), 90)
@@ -190,6 +193,7 @@ def test_a_drain_under_way_gives_back_the_last_server(lab):
     drain = lab.start("ops-01", "jettyfleet", "route", "drain", NODE, "--why", "lab test", "--lease", "5m", "--min",
                       "60s")
     lab.wait_until("the node to be drained", lambda: _statuses(lab) == _everywhere(lab, "DRAIN"), 20)
+    lab.harms(harm.errors(2))  # no server is left until the drained one is given back
     with _others_down(lab):
         out, err = drain.communicate(timeout=30)
         check(drain.returncode == 4 and f"{NODE} stays in service" in err, f"exit {drain.returncode}: {out}{err}")

@@ -81,12 +81,13 @@ def with_clients(lab, test):
     """Beside clients, who are to be served whole."""
     lab.assert_whole()
     function = catalogue.function(test.name)
+    lab.harm = harm.NONE
     with follow.Visitors(lab, host=getattr(function, "clients_host", "ops-01")) as visitors:
         function(lab)
         lab.assert_whole()
         felt = visitors.felt()
     print(f"    clients: {felt}", flush=True)
-    too_much = harm.excess(test.name, felt, harm.ALLOWED.read_text(encoding="utf-8"))
+    too_much = lab.harm.exceeded_by(felt)
     harness.check(not too_much, f"{too_much}: {felt['first']}")
 
 

@@ -3,6 +3,7 @@ is shown in kills_faults.py."""
 import time
 
 from harness import BRIEF, check
+from suite import harm
 
 
 def _report(lab, scenario, *options):
@@ -19,7 +20,8 @@ def _leaves_nothing(lab):
         check("jettyfleet" not in tables, f"{host}: {tables}")
 
 
-def _every_scenario(lab, *options):
+def _every_scenario(lab, nodes, *options):
+    lab.harms(nodes * sum(harm.OF_SCENARIO.values(), harm.NONE))
     series = lab.jettyfleet("drill", "start", "--scenario", "all", "--allow-fencing", "--why", "lab test", *BRIEF,
                             *options, timeout=2400)
     check(series.code == 0, str(series))
@@ -32,13 +34,14 @@ def test_a_fault_of_each_kind_on_one_node(lab):
     """One that the cluster mends, one that a lease ends, and one that ends in fencing."""
     node = lab.other_than_dc()
     for scenario in ("unit-kill", "unit-freeze", "node-crash"):
+        lab.harms(harm.OF_SCENARIO[scenario])
         drill, _ = _report(lab, scenario, "--allow-fencing", "--node", node)
         check(drill.code == 0, str(drill))
     _leaves_nothing(lab)
 
 
 def test_full_every_scenario_on_one_node(lab):
-    _every_scenario(lab, "--node", lab.other_than_dc())
+    _every_scenario(lab, 1, "--node", lab.other_than_dc())
     drills = reversed(lab.json("drill", "list")["operations"])
     killed = next(drill["id"] for drill in drills if drill["spec"]["scenario"] == "SCENARIO_UNIT_KILL")
     visit = lab.report(killed)["nodes"][0]
@@ -47,7 +50,7 @@ def test_full_every_scenario_on_one_node(lab):
 
 
 def test_full_every_scenario_on_every_node(lab):
-    _every_scenario(lab)
+    _every_scenario(lab, len(lab.nodes))
 
 
 def test_without_consent_nothing_is_fenced(lab):
@@ -67,12 +70,14 @@ def test_a_node_that_would_not_come_back_is_not_fenced(lab):
 
 
 def test_a_budget_too_tight_restores(lab):
+    lab.harms(harm.HANG)
     drill, report = _report(lab, "unit-freeze", "--node", lab.other_than_dc(), "--budget-lost", "0")
     check(drill.code == 1, str(drill))
     check(report["state"] == "OPERATION_STATE_FAILED" and "lost; the limit is 0" in report["reason"], str(report))
 
 
 def _goes_on_after_the_coordinators_death(lab, scenario, step):
+    lab.harms(harm.OF_SCENARIO[scenario])
     drill = lab.drill_in_background("--scenario", scenario, "--node", lab.other_than_dc(), "--allow-fencing", "--why",
                                     "lab test")
     lab.wait_for_step(drill, step)
@@ -96,6 +101,7 @@ def test_full_a_coordinator_that_dies_goes_on_with_a_fenced_node(lab):
 
 
 def test_full_an_abort_restores_at_once(lab):
+    lab.harms(harm.HANG)
     drill = lab.drill_in_background("--scenario", "port-blackhole", "--node", lab.other_than_dc(), "--why", "lab test")
     lab.wait_for_step(drill, "LEAVE")
     began = time.monotonic()
@@ -110,6 +116,7 @@ def test_full_an_abort_restores_at_once(lab):
 
 def test_a_coordinator_whose_journal_is_lost_is_taken_over_from(lab):
     node = lab.other_than_dc()
+    lab.harms(harm.HANG)
     drill = lab.drill_in_background("--scenario", "unit-freeze", "--node", node, "--why", "lab test")
     lab.wait_for_step(drill, "LEAVE")
     lab.must("ops-01", "sh", "-c", "systemctl stop jettyfleet-coordinator && cd /var/lib/jettyfleet-coordinator && "

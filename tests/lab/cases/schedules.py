@@ -6,6 +6,7 @@ import time
 
 from harness import check
 from labkit import layout
+from suite import harm
 
 RECEIVER = """
 import http.server
@@ -67,6 +68,7 @@ def _unscheduled(lab):
 
 def test_a_schedule_drills_by_itself_and_tells(lab):
     lab.write("ops-01", "/etc/jettyfleet/notify.conf", RECIPIENTS)
+    lab.harms(harm.HANG)
     _schedule_soon(lab)
     try:
         drill = _its_drill(lab)
@@ -166,6 +168,7 @@ def test_full_prometheus_scrapes_and_the_shipped_alert_fires(lab):
             return [alert["labels"]["alertname"] for alert in alerts if alert["state"] == "firing"]
         time.sleep(20)
         check("JettyClusterNotHealthy" not in firing(), "it fires for a healthy cluster")
+        lab.harms(harm.HANG)
         lab.do("partition", node)
         lab.wait_until("the alert", lambda: "JettyClusterNotHealthy" in firing(), 120)
         lab.do("heal", node)

@@ -5,19 +5,20 @@ from follow import Visitors
 from harness import check
 from pacemaker import idle
 from labkit import several, wars
+from suite import harm
 
 OTHERS = list(several.UNITS)
 OWN = "counter"  # as its clients call it
 
 
 @contextlib.contextmanager
-def _nobody_feels_it(lab, *applications):
+def _nobody_feels_it(lab, *applications, but=harm.NONE):
     """No request of their clients fails meanwhile."""
     with contextlib.ExitStack() as stack:
         visitors = [stack.enter_context(Visitors(lab, f"/{name}/")) for name in applications]
         yield
         for each in visitors:
-            each.check_that_nobody_felt_it()
+            each.check_that_nobody_felt_it(but)
 
 
 def _ends(lab, code, *argv, timeout=600):
@@ -58,7 +59,8 @@ def test_full_an_evicted_application_leaves_the_others_alone(lab):
 def test_full_a_node_that_loses_power_costs_no_request(lab):
     node = lab.other_than_dc()
     # Enough of them that some are under way on the node at any moment.
-    with _nobody_feels_it(lab, *[OWN, *OTHERS] * 3):
+    with _nobody_feels_it(lab, *[OWN, *OTHERS] * 3, but=harm.CUT):
+        lab.harms(harm.CUT)
         lab.do("crash", node)
         try:
             lab.wait_until("the others to go on alone", lambda: node not in lab.serving(), 60)

@@ -133,20 +133,20 @@ def test_waves_follow_each_other_and_a_failure_takes_back_what_had_passed(lab):
                                "/var/lib/jetty9/filler")
     try:
         failing = _in_waves(lab, archive)
-        whole = whole(lab, failing)
+        failed = whole(lab, failing)
     finally:
         lab.must(node, "rm", "-f", "/var/lib/jetty9/filler")
-    check(whole["state"] == "OPERATION_STATE_FAILED" and lab.clusters[1].name in whole["reason"], str(whole))
-    check(whole["parts"][0]["state"] == "OPERATION_STATE_PASSED", str(whole))
+    check(failed["state"] == "OPERATION_STATE_FAILED" and lab.clusters[1].name in failed["reason"], str(failed))
+    check(failed["parts"][0]["state"] == "OPERATION_STATE_PASSED", str(failed))
     back = whole(lab, f"{failing}-back")
     check(back["state"] == "OPERATION_STATE_PASSED" and digests(lab) == before, str(back))
 
     passing = _in_waves(lab, archive)
     lab.wait_until("the first wave", lambda: lab.json("rollout", "show", passing)["parts"][0]["operationId"], 30)
     lab.kill_coordinator()
-    whole = whole(lab, passing)
-    check(whole["state"] == "OPERATION_STATE_PASSED" and lab.versions() == {version}, str(whole))
-    first, second = (lab.report(part["operationId"]) for part in whole["parts"])
+    passed = whole(lab, passing)
+    check(passed["state"] == "OPERATION_STATE_PASSED" and lab.versions() == {version}, str(passed))
+    first, second = (lab.report(part["operationId"]) for part in passed["parts"])
     check(first["endedAt"] < second["beganAt"], f"too soon: {first['endedAt']} {second['beganAt']}")
     for report in (first, second):
         nobody_felt_it(lab, report)

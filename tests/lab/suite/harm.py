@@ -1,65 +1,51 @@
-#!/usr/bin/env python3
-"""What the clients beside a lab test may feel of it: nothing, but for what stands in harm.txt.
+"""What the clients beside a lab test may feel of it: nothing, but for the harm that the test names (`lab.harms`).
 
-`harm.py LOG...` enters there what they felt in runs of the lab tests (the output of run-tests, suite/run.py or
-cases/run.py), and prints the tests that harmed them. A test that nobody felt needs no line.
+The numbers follow from tests/lab/client.py: six people ask five times a second each, and one report and one upload are
+under way at any time.
 """
 from __future__ import annotations
 
-import ast
-import pathlib
-import re
-import sys
-from typing import Iterator, Mapping
+import dataclasses
+from typing import Mapping
 
-KINDS = ("failed", "broken_reports", "broken_uploads")  # as tests/lab/client.py counts them
-# "MODULE.NAME KIND=N ..." a line: a test that harms clients, and the most that it may. "MODULE.NAME unknown": nobody
-# has measured it.
-ALLOWED = pathlib.Path(__file__).resolve().parent / "harm.txt"
+PEOPLE, PER_SECOND = 6, 5
 
 
-def excess(test: str, felt: Mapping[str, int], allowed: str) -> str:
-    """What was felt beyond what `allowed` (the file's text) grants the test, in words; empty: nothing."""
-    lines = [line.split() for line in allowed.splitlines() if line.strip()]
-    granted: list[str] = next((words[1:] for words in lines if words[0] == test), [])
-    if granted == ["unknown"]:
-        return ""
-    most = _most(granted)
-    return ", ".join(f"{felt.get(kind, 0)} {kind.replace('_', ' ')}, at most {most.get(kind, 0)} are expected"
-                     for kind in KINDS if felt.get(kind, 0) > most.get(kind, 0))
+@dataclasses.dataclass(frozen=True)
+class Harm:
+    """The greatest numbers, by the names under which the client counts."""
+    failed: int = 0
+    broken_reports: int = 0
+    broken_uploads: int = 0
+
+    def __add__(self, other: Harm) -> Harm:
+        return Harm(*(mine + theirs for mine, theirs in zip(dataclasses.astuple(self), dataclasses.astuple(other))))
+
+    def __rmul__(self, times: int) -> Harm:
+        return Harm(*(times * most for most in dataclasses.astuple(self)))
+
+    def exceeded_by(self, felt: Mapping[str, int]) -> str:
+        """Says in words what the clients felt beyond it. Empty: nothing."""
+        return ", ".join(f"{felt[kind]} {kind.replace('_', ' ')}, at most {most} are expected"
+                         for kind, most in dataclasses.asdict(self).items() if felt[kind] > most)
 
 
-def entered(log: str, allowed: str) -> str:
-    """`allowed` with the most of what it grants and what was felt in the log's tests."""
-    entries = {line.split()[0]: line.split()[1:] for line in allowed.splitlines() if line.strip()}
-    for test, felt in _felt(log):
-        before = _most([word for word in entries.get(test, []) if word != "unknown"])
-        most = {kind: max(felt.get(kind, 0), before.get(kind, 0)) for kind in KINDS}
-        entries[test] = [f"{kind}={number}" for kind, number in most.items() if number]
-    return "".join(f"{' '.join([test, *words])}\n" for test, words in entries.items() if words)
+NONE = Harm()
+# An instance or HAProxy ends under its clients. HAProxy or the browser asks for pages again.
+CUT = Harm(broken_reports=1, broken_uploads=1)
+# An instance falls silent. Everybody who asks it before HAProxy has noticed waits in vain, once.
+HANG = Harm(failed=PEOPLE) + CUT
 
 
-def _most(words: list[str]) -> dict[str, int]:
-    return {kind: int(number) for kind, number in (word.split("=") for word in words)}
+def errors(seconds: int) -> Harm:
+    """Every request may fail for so long: an instance answers wrongly, or none serves."""
+    return seconds * Harm(PEOPLE * PER_SECOND, PER_SECOND, PER_SECOND) + CUT
 
 
-def _felt(log: str) -> Iterator[tuple[str, dict[str, int]]]:
-    """Of tests that passed, or had not failed until then."""
-    test = None
-    for line in log.splitlines():
-        if ran := re.match(r"  lab  (RUN|PASS|FAIL) +(\S+)", line):
-            test = ran[2] if ran[1] != "FAIL" else None
-        elif test and line.startswith("    clients: "):
-            yield test, ast.literal_eval(line.split(": ", 1)[1])
+# An instance answers wrongly until two checks of HAProxy, half a second apart, have failed.
+WRONG_ANSWERS = errors(2)
 
-
-def main() -> None:
-    allowed = ALLOWED.read_text(encoding="utf-8")
-    for log in sys.argv[1:]:
-        allowed = entered(pathlib.Path(log).read_text(encoding="utf-8"), allowed)
-    ALLOWED.write_text(allowed, encoding="utf-8")
-    print("".join(line for line in allowed.splitlines(keepends=True) if "=" in line), end="")
-
-
-if __name__ == "__main__":
-    main()
+# The harm of a drill on one node. A scenario that drains first has none.
+OF_SCENARIO = {"evict": NONE, "standby": NONE, "slow-stop": NONE, "disk-full": NONE, "unit-stop": CUT, "unit-kill": CUT,
+               "peer-partition": CUT, "daemon-kill": CUT, "node-crash": CUT, "dc-loss": CUT, "unit-freeze": HANG,
+               "port-blackhole": HANG, "store-outage": HANG}
