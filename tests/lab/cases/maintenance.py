@@ -83,6 +83,8 @@ def test_full_a_patch_night(lab):
         again = lab.jettyfleet("rollout", "start", "--task", "os-update", "--why", "lab test", timeout=300)
         check(again.code == 0 and again.out.count("nothing to do") >= len(lab.nodes), str(again))
     finally:
+        for node in lab.nodes:
+            lab.run(node, "rm", "-f", "/etc/jettyfleet/os-update.conf")
         package_archive.remove(lab)
         idle(lab)
 
