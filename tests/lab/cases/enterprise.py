@@ -141,6 +141,11 @@ def _are_newer(lab: Lab, hosts: list[str]) -> None:
         for package in _ours(host):
             version = lab.must(host, "rpm", "--query", "--queryformat", "%{VERSION}", package)
             check(version == NEWER, f"{package} on {host} is {version}")
+    _run_what_is_installed(lab, hosts)
+
+
+def _run_what_is_installed(lab: Lab, hosts: list[str]) -> None:
+    for host in hosts:
         daemon = _ours(host)[-1]
         running = f"readlink /proc/$(systemctl show -P MainPID {daemon})/exe"
         lab.wait_until(f"{daemon} on {host} to run the new program",
@@ -163,6 +168,9 @@ def test_full_upgraded_during_a_drill(lab: Lab) -> None:
 
 def test_full_a_patch_night(lab: Lab) -> None:
     with _newer_packages(lab):
+        # Agents whose program an earlier test has installed again start anew, and are away for a moment.
+        _run_what_is_installed(lab, [*lab.nodes, *lab.load_balancers, "ops-01"])
+        lab.assert_whole()
         planned = lab.jettyfleet("rollout", "plan", "--task", "os-update")
         check(planned.code == 0 and planned.out.count("jettyfleet-agent") >= len(lab.nodes), str(planned))
         night = lab.jettyfleet("rollout", "start", "--task", "os-update", "--bake", "1s", "--why", "lab test",

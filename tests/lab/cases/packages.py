@@ -135,6 +135,8 @@ def test_full_removed_and_installed_again_by_the_manual(lab):
 
 def _copied_as_by_version_0_1(lab):
     """Its units in /etc, and certificates and settings as its manual had them; the programs are today's."""
+    # The agent's package stays while the rule of an earlier rollout is there.
+    lab.must(lab.nodes[0], "jettyfleet-agent", "leave", "--release-rules")
     for host in [*lab.load_balancers, *lab.nodes, "ops-01"]:
         lab.must(host, "apt-get", "purge", "-y", *_ours(host))
     lab.must("ops-01", "rm", "-rf", "/root/.config/jettyfleet")
