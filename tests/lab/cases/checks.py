@@ -141,7 +141,7 @@ def test_full_checks_of_the_cluster(lab):
     lab.harms(harm.CUT)
     _fires(lab, {"cluster.failures": "fail count"},
            # Not crm_resource --fail: Pacemaker forgets that at once when the resource was changed before.
-           _sh(lab, NODE, "kill -9 $(systemctl show -P MainPID jetty9)"),
+           _sh(lab, NODE, "systemctl kill --signal=KILL --kill-whom=main jetty9"),
            _both(lambda: lab.wait_until("the instance to be back", lambda: lab.serving() == lab.nodes, 60),
                  _pcs(lab, "resource", "cleanup", "jetty")))
 

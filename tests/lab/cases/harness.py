@@ -155,7 +155,7 @@ class Lab:
 
     def kill_coordinator(self):
         """SIGKILL; systemd starts it again."""
-        self.must("ops-01", "sh", "-c", "kill -9 $(systemctl show -P MainPID jettyfleet-coordinator)")
+        self.must("ops-01", "systemctl", "kill", "--signal=KILL", "--kill-whom=main", "jettyfleet-coordinator")
         self.wait_until("the coordinator to be back", lambda: self.jettyfleet("status").code in (0, 1), 30)
 
     def rollout_in_background(self, *argv):

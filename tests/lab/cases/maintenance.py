@@ -192,7 +192,7 @@ def test_full_coordinator_and_agent_may_die_during_a_task(lab):
         night = lab.rollout_in_background("--task", "note", "--reboot", "always", *BRIEF)
         for phase in ("PHASE_TASK", "PHASE_REBOOT"):
             visited = _wait_for_phase(lab, night, phase)
-            lab.run(visited, "sh", "-c", "kill -9 $(systemctl show -P MainPID jettyfleet-agent)")
+            lab.run(visited, "systemctl", "kill", "--signal=KILL", "--kill-whom=main", "jettyfleet-agent")
             lab.kill_coordinator()
         report = lab.wait_for_end(night, 900)
         check(report["state"] == "OPERATION_STATE_PASSED", str(report))
