@@ -1,4 +1,5 @@
 """Two clusters under one coordinator (`lab up --nodes 2 --clusters 2`): what is done to one holds up the other in nothing."""
+import contextlib
 import datetime
 import time
 
@@ -6,9 +7,11 @@ import maintenance
 from beginning import on_a_bare_cluster
 from harness import BRIEF, check
 from labkit import wars
-from rollouts import digests, nobody_felt_it, push
+from rollouts import TARGET, digests, nobody_felt_it, push
 
 DESCRIPTIONS = ("/root/cluster.yaml", "/root/cluster-2.yaml")
+# Both clusters share this machine's processors, so that answer times say nothing of the archive.
+BAKE = ("--bake", "5s", "--budget-slower", "0")
 
 
 def _ids(result):
@@ -48,7 +51,7 @@ def test_rollouts_go_side_by_side_and_back(lab):
     version = f"1.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
     # A cluster of two has one left while the other is out.
-    rollouts = _ids(lab.jettyfleet("rollout", "start", "-l", "site=lab", "--archive", archive, "--bake", "5s", "--detach",
+    rollouts = _ids(lab.jettyfleet("rollout", "start", "-l", "site=lab", "--archive", archive, *BAKE, "--detach",
                                    "--why", "lab test"))
     check(len(rollouts) == len(lab.clusters), str(rollouts))
     again = lab.jettyfleet("rollout", "start", lab.clusters[0].name, "--archive", archive, "--why", "lab test")
@@ -86,9 +89,7 @@ def test_a_drill_on_one_and_a_rollout_on_the_other(lab):
     version = f"1.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
     rolled, drilled = lab.clusters
-    # Both share this machine's processors, so that answer times say nothing of the archive.
-    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, "--bake", "5s", "--budget-slower", "0",
-                                        "--why", "lab test")
+    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, *BAKE, "--why", "lab test")
     drill = lab.drill_in_background(drilled.name, "--scenario", "evict", "--why", "lab test")
     _side_by_side(lab, [rollout, drill])
 
@@ -119,26 +120,37 @@ def whole(lab, operation, seconds=400):
 
 def _in_waves(lab, archive):
     begun = lab.jettyfleet("rollout", "start", "-l", "site=lab", "--waves", "1,100%", "--wave-bake", "5s",
-                           "--take-back", "--archive", archive, "--bake", "5s", "--detach", "--why", "lab test")
+                           "--take-back", "--archive", archive, *BAKE, "--detach", "--why", "lab test")
     check(begun.code == 0, str(begun))
     return next(word for word in begun.out.split() if word.startswith("fr-"))
+
+
+@contextlib.contextmanager
+def _starts_with_no_other_archive(lab, cluster, digests_by_node):
+    """A release fails on this cluster alone. One that a cluster refuses would pause the waves instead."""
+    drop_in = "/run/systemd/system/jetty9.service.d/picky.conf"
+    try:
+        for node in cluster.nodes:
+            lab.must(node, "mkdir", "-p", drop_in.rsplit("/", 1)[0])
+            lab.write(node, drop_in,
+                      f"[Service]\nExecStartPre=/bin/sh -c 'sha256sum {TARGET} | grep -q {digests_by_node[node]}'\n")
+            lab.must(node, "systemctl", "daemon-reload")
+        yield
+    finally:
+        for node in cluster.nodes:
+            lab.must(node, "sh", "-c", f"rm -f {drop_in} && systemctl daemon-reload")
 
 
 def test_waves_follow_each_other_and_a_failure_takes_back_what_had_passed(lab):
     before = digests(lab)
     version = f"1.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
-    node = lab.clusters[1].nodes[0]
-    lab.must(node, "sh", "-c", "fallocate -l $(($(df --output=avail -B1 /var/lib/jetty9 | tail -n 1) - 20000)) "
-                               "/var/lib/jetty9/filler")
-    try:
+    with _starts_with_no_other_archive(lab, lab.clusters[1], before):
         failing = _in_waves(lab, archive)
         failed = whole(lab, failing)
-    finally:
-        lab.must(node, "rm", "-f", "/var/lib/jetty9/filler")
+        back = whole(lab, f"{failing}-back")
     check(failed["state"] == "OPERATION_STATE_FAILED" and lab.clusters[1].name in failed["reason"], str(failed))
     check(failed["parts"][0]["state"] == "OPERATION_STATE_PASSED", str(failed))
-    back = whole(lab, f"{failing}-back")
     check(back["state"] == "OPERATION_STATE_PASSED" and digests(lab) == before, str(back))
 
     passing = _in_waves(lab, archive)
