@@ -99,7 +99,7 @@ def _in_a_minority(lab, node):
     peer = next(other for other in lab.nodes if other != node)
     pcs(lab, "property", "set", "stonith-enabled=false")
     try:
-        lab.harms(harm.CUT)  # without quorum it stops its instance
+        lab.harms(harm.STOP)  # without quorum it stops its instance
         lab.must(node, "nft", "add", "table", "inet", "cut")
         for hook in ("input", "output"):
             side = "saddr" if hook == "input" else "daddr"

@@ -132,7 +132,7 @@ def test_full_checks_of_the_cluster(lab):
          _sh(lab, NODE, "systemctl enable -q pacemaker"), [NODE]))
     _fires(lab, {"cluster.maintenance": "maintenance-mode is true"},
            _pcs(lab, "property", "set", "maintenance-mode=true"), _pcs(lab, "property", "set", "maintenance-mode=false"))
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     _fires(lab, {"cluster.leftovers": "cli-ban", "resource.instances": "2 of 3"},
            lambda: lab.must(lab.nodes[0], "pcs", "resource", "ban", "jetty-clone", NODE),
            _pcs(lab, "resource", "clear", "jetty-clone"))
@@ -184,7 +184,7 @@ def test_full_checks_of_quorum_and_the_ring(lab):
         lab.wait_until("quorum", lambda: "Quorate:          Yes" in lab.run("node-01", "corosync-quorumtool", "-s").out, 60)
         lab.wait_until("a DC", lambda: lab.run("node-01", "pcs", "property", "set", "no-quorum-policy=stop").code == 0, 60)
         lab.wait_until("every node to serve", lambda: lab.serving() == lab.nodes, 90)
-    lab.harms(2 * harm.CUT)
+    lab.harms(2 * harm.STOP)
     _fires(lab, {"cluster.quorum": ""}, stop_two, start_two)
 
 
@@ -228,7 +228,7 @@ def test_checks_of_the_unit(lab):
 
 
 def test_full_checks_of_the_resource(lab):
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     _fires(lab, {"resource.clone-settings": "clone-max is 2"}, _pcs(lab, "resource", "meta", "jetty-clone", "clone-max=2"),
            _pcs(lab, "resource", "meta", "jetty-clone", "clone-max=3"))
     _fire_together(
@@ -240,7 +240,7 @@ def test_full_checks_of_the_resource(lab):
          _pcs(lab, "constraint", "delete", f"location-jetty-clone-{NODE}-50"), None),
         ({"resource.healthy": "unmanaged"}, _pcs(lab, "resource", "unmanage", "jetty"),
          _pcs(lab, "resource", "manage", "jetty"), None))
-    lab.harms(2 * harm.CUT)
+    lab.harms(2 * harm.STOP)
     _fires(lab, {"resource.cloned": "is not cloned"}, _pcs(lab, "resource", "unclone", "jetty"), _described(lab))
     lab.harms(harm.errors(30))
     _fires(lab, {"resource.exists": "no resource runs"}, _pcs(lab, "resource", "delete", "jetty-clone"), _described(lab))
@@ -277,7 +277,7 @@ def _restart_jetty(lab, *nodes):
 
 
 def test_full_checks_of_ports(lab):
-    lab.harms(8 * harm.CUT)  # seven restarts and a standby
+    lab.harms(8 * harm.STOP)  # seven restarts and a standby
     pid = lab.must(NODE, "systemctl", "show", "-P", "MainPID", "jetty9").strip()
     with _maintenance(lab):
         _fires(lab, {"ports.bound": "NOT bound", "http.answers": ""}, lambda: lab.must(NODE, "python3", "-c", SHUT, pid),

@@ -149,7 +149,7 @@ def test_full_a_power_cut_leaves_all_old_or_all_new(lab):
     # Every file is another one.
     change = "for file in *.xml; do printf '<!-- {} -->' >> $file; done"
     versions = [_stands_on(lab, node, pushed_with(lab, change.format(number))) for number in (1, 2)]
-    lab.harms((1 + (lab.rounds or 20)) * harm.CUT)  # nobody drains the node before its stops
+    lab.harms((1 + (lab.rounds or 20)) * harm.STOP)  # nobody drains the node before its stops
     lab.must(node, "pcs", "cluster", "stop", timeout=180)
     lab.must(node, "systemctl", "stop", "jettyfleet-agent")
     lab.must(node, "mkdir", "-p", "/etc/systemd/system/jetty9.service.d")

@@ -7,7 +7,7 @@ from suite import harm
 
 
 def test_a_gate_refuses_with_one_node_down(lab):
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     lab.must("node-02", "pcs", "node", "standby", "node-02", "--wait=60")
     try:
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--why", "must be refused")

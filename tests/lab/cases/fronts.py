@@ -63,6 +63,6 @@ def test_full_a_virtual_ip_leaves_its_node_first(lab):
         holder = next(node for node in lab.nodes if address in lab.must(node, "ip", "-4", "addr"))
         seen = lab.jettyfleet("drill", "start", "--scenario", "standby", "--node", holder, "--dry-run")
         check(seen.code == 0 and f"{address}) is on {holder}" in seen.out, str(seen))
-        lab.harms(harm.CUT)  # the tests' clients come by lb-01, which this description leaves out
+        lab.harms(harm.STOP)  # the tests' clients come by lb-01, which this description leaves out
         drill = lab.jettyfleet("drill", "start", "--scenario", "standby", "--node", holder, "--why", "lab test")
         check(drill.code == 0 and "where clients connect, had left" in drill.out, str(drill))

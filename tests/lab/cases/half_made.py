@@ -39,7 +39,7 @@ def _mends(lab, *steps, running_go_on=True):
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     primitive, clone = clone_of(lab)
-    lab.harms(2 * harm.CUT)
+    lab.harms(2 * harm.STOP)
     pcs(lab, "resource", "unclone", clone)
     idle(lab)
     pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
@@ -54,7 +54,7 @@ def test_several_leftovers_are_mended_by_one_apply(lab):
     primitive, clone = clone_of(lab)
     pcs(lab, "resource", "meta", primitive, "clone-max=2")
     pcs(lab, "resource", "update", primitive, "op", "monitor", "interval=30s")
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     pcs(lab, "resource", "ban", clone, "node-02")
     lab.must("node-02", "systemctl", "enable", "jetty9")
     _mends(lab, f"remove clone-max from {primitive}", "set interval=10s of monitor", "interval is 30s",

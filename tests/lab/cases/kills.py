@@ -63,7 +63,7 @@ def _active_since(lab, node):
 def _start_time(lab, node):
     """Seconds from Pacemaker's start of the instance to its first HTTP 200."""
     with States(lab, node, HTTP_STATES, lab.url(node)) as http:
-        lab.harms(harm.CUT)
+        lab.harms(harm.STOP)
         lab.must(node, "pcs", "node", "standby", node, "--wait=60")
         check(http.good_since(_serves) is None, f"{node} serves in standby")
         lab.must(node, "pcs", "node", "unstandby", node, "--wait=60")

@@ -157,7 +157,7 @@ def test_a_node_that_loses_the_mark_of_its_release_gets_it_back(lab):
     node = lab.other_than_dc()
     old = _without_mark(lab.must(dc, "cibadmin", "--query", "--scope", "configuration"), lab, node)
     lab.write(dc, "/run/old-configuration", old)
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     lab.must(dc, "sh", "-c", "cibadmin --replace --scope configuration --xml-pipe < /run/old-configuration")
     began = time.monotonic()
     lab.wait_until(f"{node} to be kept off", lambda: node not in lab.serving(), 30, pause=0.2)

@@ -82,7 +82,7 @@ def test_full_what_an_operator_stops_through_the_cluster_is_no_failure(lab):
     text = lab.must("ops-01", "cat", YAML)
     with described(lab, text.replace("monitor_interval: 10s", "monitor_interval: 10s\n    recover: at-once")):
         before = _last(lab)
-        lab.harms(harm.CUT)
+        lab.harms(harm.STOP)
         lab.must("node-01", "pcs", "node", "standby", NODE, "--wait=60")
         lab.must("node-01", "pcs", "node", "unstandby", NODE, "--wait=60")
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--node", NODE, "--why", "lab test", *BRIEF)

@@ -257,7 +257,7 @@ def _releases(lab):
 def test_full_a_node_that_was_off_serves_only_once_it_has_caught_up(lab):
     old = same_everywhere(lab)
     node = lab.other_than_dc()
-    lab.harms(harm.CUT)
+    lab.harms(harm.STOP)
     # It leaves the cluster first, so that nobody fences it, which would switch it on again.
     lab.must(node, "pcs", "cluster", "stop", timeout=180)
     lab.do("crash", node)

@@ -31,8 +31,10 @@ class Harm:
 
 
 NONE = Harm()
-# An instance or HAProxy ends under its clients. HAProxy or the browser asks for pages again.
+# An instance dies under its clients. HAProxy or the browser asks for pages again.
 CUT = Harm(broken_reports=1, broken_uploads=1)
+# An instance is stopped without a drain. In its last moment it answers 503.
+STOP = Harm(failed=PEOPLE) + CUT
 # An instance falls silent. Everybody who asks it before HAProxy has noticed waits in vain, once.
 HANG = Harm(failed=PEOPLE) + CUT
 
@@ -46,6 +48,6 @@ def errors(seconds: int) -> Harm:
 WRONG_ANSWERS = errors(2)
 
 # The harm of a drill on one node. A scenario that drains first has none.
-OF_SCENARIO = {"evict": NONE, "standby": NONE, "slow-stop": NONE, "disk-full": NONE, "unit-stop": CUT, "unit-kill": CUT,
-               "peer-partition": CUT, "daemon-kill": CUT, "node-crash": CUT, "dc-loss": CUT, "unit-freeze": HANG,
-               "port-blackhole": HANG, "store-outage": HANG}
+OF_SCENARIO = {"evict": NONE, "standby": NONE, "slow-stop": NONE, "disk-full": NONE, "unit-kill": CUT,
+               "node-crash": CUT, "dc-loss": CUT, "unit-stop": STOP, "peer-partition": STOP, "daemon-kill": STOP,
+               "unit-freeze": HANG, "port-blackhole": HANG, "store-outage": HANG}
