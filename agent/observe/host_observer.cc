@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -168,8 +169,9 @@ HostObserver::HostObserver(Loop& loop, ProcessRunner& processes, Options options
       check_ports_(
           loop,
           [this](const std::string& resource) {
-            const auto fact = health_.facts().find(resource);
-            return fact == health_.facts().end() ? v1::ANSWER_UNSPECIFIED : fact->second.healthy();
+            const std::map<std::string, v1::HttpFact> facts = health_.facts();
+            const auto fact = facts.find(resource);
+            return fact == facts.end() ? v1::ANSWER_UNSPECIFIED : fact->second.healthy();
           },
           [this] {
             const auto& own = addresses_.fact().addresses();
