@@ -41,8 +41,7 @@ std::string FirstLine(const CommandResult& result) {
   return said.empty() ? absl::StrCat("exit ", result.exit_code) : std::string(said.substr(0, said.find('\n')));
 }
 
-}  // namespace
-
+// agent.conf for a host that has none yet.
 std::string AgentSettings(const Identity& identity, const HostFile& file) {
   std::string text = absl::StrCat("coordinator = ", Coordinators(file), "\nnode = ", Quoted(identity.name), "\n");
   if (identity.role == Role::kAgent) {
@@ -54,6 +53,7 @@ std::string AgentSettings(const Identity& identity, const HostFile& file) {
   return text;
 }
 
+// The same text with `key = value` in the place of the line that sets `key`, or at the end.
 std::string WithSetting(const std::string& text, const std::string& key, const std::string& value) {
   const std::string wanted = absl::StrCat(key, " = ", value);
   std::vector<std::string> lines = absl::StrSplit(text, '\n');
@@ -64,6 +64,8 @@ std::string WithSetting(const std::string& text, const std::string& key, const s
   }
   return absl::StrCat(text, text.empty() || absl::EndsWith(text, "\n") ? "" : "\n", wanted, "\n");
 }
+
+}  // namespace
 
 absl::Status Join::Run(const std::string& path) {
   const absl::StatusOr<std::string> text = ReadSmallFile(path, kMostHostFileBytes);

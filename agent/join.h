@@ -17,11 +17,6 @@
 
 namespace jettyfleet {
 
-// agent.conf for a host that has none yet.
-std::string AgentSettings(const Identity& identity, const HostFile& file);
-// The same text with `key = value` in the place of the line that sets `key`, or at the end.
-std::string WithSetting(const std::string& text, const std::string& key, const std::string& value);
-
 // Owned by main. Everything is checked before anything is changed; a second run with the same file changes nothing.
 class Join {
  public:

@@ -7,14 +7,12 @@
 #include <algorithm>
 #include <csignal>
 #include <cstdlib>
-#include <fstream>
 #include <iostream>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "agent/act/leave.h"
 #include "agent/act/own_programs.h"
 #include "agent/act/undo.h"
 #include "agent/agent.h"
@@ -50,13 +48,6 @@ struct Settings {
 int Fail(const std::string& line) {
   LogError(line);
   return 1;
-}
-
-std::string BootId() {
-  std::ifstream in("/proc/sys/kernel/random/boot_id");
-  std::string id;
-  std::getline(in, id);
-  return id;
 }
 
 ActorOptions OptionsForActing(const Settings& settings) {
@@ -225,17 +216,13 @@ int main(int argc, char** argv) {
   if (join->parsed()) {
     return JoinFleet(**loop, *processes, app.get_config_ptr()->as<std::string>(), settings, host_file);
   }
-  if (leave->parsed() || restart->parsed()) {
-    const ActorOptions options = OptionsForActing(settings);
-    OneShot shot{**loop, *processes, SystemClock(), options, std::cout};
-    return leave->parsed() ? Leave(shot, release_rules) : RestartWhenIdle(shot);
-  }
   if (run->parsed()) return Run(**loop, *processes, settings);
-  if (sweep->parsed()) return Sweep(**loop, *processes, OptionsForActing(settings));
-  if (undo->parsed() && all == lease.empty()) {
-    return all ? UndoAll(**loop, *processes, OptionsForActing(settings))
-               : UndoOne(**loop, *processes, OptionsForActing(settings), lease);
-  }
+  const ActorOptions options = OptionsForActing(settings);
+  OneShot shot{**loop, *processes, SystemClock(), options, std::cout};
+  if (leave->parsed()) return Leave(shot, release_rules);
+  if (restart->parsed()) return RestartWhenIdle(shot);
+  if (sweep->parsed()) return shot.Sweep();
+  if (undo->parsed() && all == lease.empty()) return all ? shot.UndoAll() : shot.UndoOne(lease);
   std::cerr << "jettyfleet-agent undo: give one lease id, or --all\n";
   return 2;
 }

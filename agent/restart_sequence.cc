@@ -24,4 +24,9 @@ absl::StatusOr<uint64_t> NextRestartSequence(const std::string& dir) {
   return last + 1;
 }
 
+std::string BootId(const std::string& unknown) {
+  const absl::StatusOr<std::string> id = ReadSmallFile("/proc/sys/kernel/random/boot_id", kLongestNumber);
+  return id.ok() ? std::string(absl::StripAsciiWhitespace(*id)) : unknown;
+}
+
 }  // namespace jettyfleet

@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/act/balancer/lb_server.h"
-#include "agent/act/cib/cib_lease.h"
 #include "agent/act/cib/cluster_acts.h"
 #include "agent/act/fault/fault_hands.h"
 #include "agent/act/fault/faults.h"
@@ -146,7 +145,7 @@ std::optional<v1::ActionResult> Actor::AnswerAtOnce(const v1::Action& action) {
   if (const std::string problem = FieldProblem(action); !problem.empty()) return Refused(problem);
   absl::Status durable = log_.RaiseEpoch(action.epoch());
   if (durable.ok()) durable = damaged_lease_;
-  if (!durable.ok() && !IsUndo(action)) {
+  if (!durable.ok() && !Undoes(action)) {
     return Refused(absl::StrCat("this agent cannot keep its state, so only undo is accepted: ", durable.message()));
   }
   return std::nullopt;

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "agent/act/audit/audit_paths.h"
 #include "agent/act/fault/host_paths.h"
 
 namespace jettyfleet {
@@ -18,6 +17,15 @@ struct StagerOptions {
   std::string pki;                        // directory with ca.pem, cert.pem and key.pem
   std::string state;                      // the agent's state directory
   std::vector<std::string> configuration_below;  // folders where root's files may be rolled out as well
+};
+
+// Where a host keeps what an audit looks at; tests have directories of their own.
+struct AuditPaths {
+  // systemd-coredump's, and Pacemaker's, which has one directory below it for each user.
+  std::vector<std::string> cores = {"/var/lib/systemd/coredump", "/var/lib/pacemaker/cores"};
+  std::string var = "/var";
+  // The first that is there: the journal is kept on the disk, or else in memory only.
+  std::vector<std::string> journal = {"/var/log/journal", "/run/log/journal"};
 };
 
 struct ActorOptions {

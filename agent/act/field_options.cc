@@ -28,13 +28,8 @@ using Field = google::protobuf::FieldDescriptor;
 
 constexpr std::size_t kLongestPath = 4000;
 
-bool AllOf(absl::string_view text, absl::string_view others) {
-  return std::all_of(text.begin(), text.end(),
-                     [others](char c) { return absl::ascii_isalnum(c) || others.find(c) != others.npos; });
-}
-
 bool IsToken(absl::string_view token, std::size_t limit) {
-  return !token.empty() && token.size() <= limit && token[0] != '-' && AllOf(token, "-_.");
+  return !token.empty() && token[0] != '-' && IsOf(token, "-_.", limit);
 }
 
 // `prefix`, then 1 to 80 of a-z, 0-9 and '-'.
@@ -165,6 +160,12 @@ std::string ListProblem(const Message& message, const Field& field, const Allowe
 
 }  // namespace
 
+bool IsOf(absl::string_view text, absl::string_view others, std::size_t limit) {
+  return text.size() <= limit && std::all_of(text.begin(), text.end(), [others](char c) {
+           return absl::ascii_isalnum(c) || others.find(c) != others.npos;
+         });
+}
+
 bool IsLeaseId(absl::string_view id) {
   return IsOurs(kOursPrefix, id) && id != kLockId && !absl::StartsWith(id, kReleasePrefix);
 }
@@ -172,7 +173,7 @@ bool IsLeaseId(absl::string_view id) {
 bool IsName(absl::string_view name) { return IsToken(name, 64) && name[0] != '.'; }
 
 bool IsUnitName(absl::string_view unit) {
-  return !unit.empty() && unit.size() <= 200 && unit[0] != '-' && unit[0] != '.' && AllOf(unit, "-_.@:\\") &&
+  return !unit.empty() && unit[0] != '-' && unit[0] != '.' && IsOf(unit, "-_.@:\\", 200) &&
          !absl::EndsWith(unit, ".service");
 }
 

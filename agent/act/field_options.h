@@ -6,6 +6,7 @@
 #include <google/protobuf/duration.pb.h>
 #include <google/protobuf/message.h>
 
+#include <cstddef>
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -21,6 +22,9 @@ bool IsLeaseId(absl::string_view id);
 bool IsName(absl::string_view name);
 // A systemd service without ".service", template instances too; up to 200 characters.
 bool IsUnitName(absl::string_view unit);
+
+// At most `limit` of letters, digits and `others`.
+bool IsOf(absl::string_view text, absl::string_view others, std::size_t limit);
 
 // Empty, or one line about the first field of `message`, or of a message in it, that its options do not allow.
 std::string OptionProblem(const google::protobuf::Message& message);

@@ -29,12 +29,6 @@ constexpr std::size_t kLongestNodeAddress = 253;
 // Here are the rules that join several fields, or that are one field's alone; all others stand where the fields are
 // declared (proto/allowed.proto).
 
-bool IsOf(absl::string_view text, absl::string_view others, std::size_t limit) {
-  return text.size() <= limit && std::all_of(text.begin(), text.end(), [others](char c) {
-           return absl::ascii_isalnum(c) || others.find(c) != others.npos;
-         });
-}
-
 std::string LeaseDurationProblem(const google::protobuf::Duration& duration) {
   if (Within(duration, absl::Seconds(1), absl::Hours(24))) return "";
   return absl::StrCat("field duration is ", duration.seconds(), " s: it must be 1 s to 24 h");
@@ -311,8 +305,6 @@ std::string SecondsText(const google::protobuf::Duration& duration) { return abs
 absl::Duration TimeoutOf(const v1::Action& action) {
   return action.has_timeout() ? FromProto(action.timeout()) : kDefaultTimeout;
 }
-
-bool IsUndo(const v1::Action& action) { return Undoes(action); }
 
 bool OnlyLooks(const v1::Action& action) {
   return action.has_predict_actions() || action.has_predict_transition() || action.has_inspect() ||

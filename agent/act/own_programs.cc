@@ -15,7 +15,6 @@
 #include "absl/time/time.h"
 #include "agent/act/outcome.h"
 #include "agent/act/sweep.h"
-#include "common/file.h"
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "common/text.h"
@@ -37,19 +36,6 @@ bool NoMarkers(const Inspector& inspector) {
   const bool empty = std::filesystem::is_empty(absl::StrCat(inspector.state_dir, "/markers"), unreadable);
   return unreadable ? unreadable == std::errc::no_such_file_or_directory : empty;
 }
-
-// Removed however the look ends, also when the agent stops in the middle of it.
-class RequestFile {
- public:
-  explicit RequestFile(const std::string& scratch) : path_(absl::StrCat(scratch, ".request")) {}
-  ~RequestFile() { RemoveFile(path_).IgnoreError(); }
-  RequestFile(const RequestFile&) = delete;
-  RequestFile& operator=(const RequestFile&) = delete;
-  const std::string& path() const { return path_; }
-
- private:
-  const std::string path_;
-};
 
 // The program waits 3 s for each unit's directories that do not answer.
 constexpr absl::Duration kMarkerSweepTimeout = absl::Minutes(1);
@@ -116,8 +102,8 @@ v1::ActionResult Told(const StagerOptions& options, const CommandResult& ran) {
 }  // namespace
 
 Task<v1::ActionResult> RunInspector(Tools& tools, Inspector inspector, std::string scratch, v1::Action action) {
-  const RequestFile request(scratch);
-  const absl::Status written = ReplaceFile(request.path(), action.SerializeAsString());
+  const ScratchFile request(scratch + ".request");
+  const absl::Status written = request.Write(action.SerializeAsString());
   if (!written.ok()) co_return Failed(written);
   const CommandResult ran = co_await tools.Run(InspectCommand(inspector, request.path()));
   if (!ran.Worked()) {

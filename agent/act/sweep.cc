@@ -16,13 +16,6 @@ namespace {
 // More than an act takes from its record to its element in the CIB.
 constexpr absl::Duration kActTime = absl::Minutes(1);
 
-bool HasCibLease(const LeaseStore& leases) {
-  for (const auto& [id, record] : leases.leases()) {
-    if (IsCibLease(record.lease())) return true;
-  }
-  return false;
-}
-
 bool EndsInSilence(const LeaseStore& leases, const std::string& id) {
   const v1::LeaseRecord* const record = leases.Find(id);
   return record != nullptr && record->lease().ends_in_silence();
@@ -105,12 +98,12 @@ Task<SweepReport> SweepCib(Cib& cib, LeaseStore& leases, absl::Duration grace, a
                            bool in_silence, std::string node) {
   SweepReport report;
   absl::StatusOr<CibDocument> document = co_await cib.Read();
-  if (cib.IsNoClusterNode(document.status()) && !HasCibLease(leases)) co_return report;
+  if (cib.IsNoClusterNode(document.status()) && !leases.HasCibLease()) co_return report;
   report.status = document.status();
   if (!document.ok()) co_return report;
   const absl::Time before = cib.tools().clock().WallNow() - grace;
   std::vector<v1::CibEntryFact> ended = Ended(*document, leases, before, in_silence);
-  if (!ended.empty() || HasCibLease(leases)) {
+  if (!ended.empty() || leases.HasCibLease()) {
     const absl::StatusOr<std::string> dc = co_await cib.QuorateDc();
     report.status = dc.status();
     if (!dc.ok()) co_return report;

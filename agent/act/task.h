@@ -9,11 +9,14 @@
 #define JETTYFLEET_AGENT_ACT_TASK_H_
 
 #include <coroutine>
+#include <cstdint>
 #include <cstdlib>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
+
+#include "agent/loop.h"
 
 namespace jettyfleet {
 
@@ -98,6 +101,15 @@ class CallbackAwaiter {
   const std::function<void(std::function<void(T)>)> start_;
   std::shared_ptr<State> state_;
 };
+
+// For one-shots: runs a task on a loop that has nothing else to do. The task's result; 1 where the loop fails.
+inline int RunToEnd(Loop& loop, Task<int> task) {
+  task.Start();
+  while (!task.done()) {
+    if (sd_event_run(loop.event(), UINT64_MAX) < 0) return 1;
+  }
+  return task.TakeResult();
+}
 
 }  // namespace jettyfleet
 

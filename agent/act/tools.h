@@ -3,14 +3,18 @@
 #define JETTYFLEET_AGENT_ACT_TOOLS_H_
 
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "agent/act/task.h"
 #include "agent/haproxy/admin_socket.h"
 #include "agent/process.h"
 #include "common/clock.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 
@@ -35,6 +39,23 @@ class Tools {
   AdminSocket* const haproxy_;
   const Clock& clock_;
   const absl::Duration until_;
+};
+
+// A private file that an action hands to a program. Removed however the action ends, also when the agent stops in the
+// middle of it.
+class ScratchFile {
+ public:
+  explicit ScratchFile(std::string path) : path_(std::move(path)) {}
+  ~ScratchFile() { RemoveFile(path_).IgnoreError(); }
+  ScratchFile(const ScratchFile&) = delete;
+  ScratchFile& operator=(const ScratchFile&) = delete;
+
+  absl::Status Write(absl::string_view content) const { return ReplaceFile(path_, content); }
+  void Swap(ScratchFile& other) { path_.swap(other.path_); }
+  const std::string& path() const { return path_; }
+
+ private:
+  std::string path_;
 };
 
 }  // namespace jettyfleet

@@ -6,8 +6,10 @@
 
 #include <cerrno>
 #include <cstddef>
+#include <filesystem>
 #include <fstream>
 #include <memory>
+#include <system_error>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -42,22 +44,6 @@ v1::Answer HoldsSocket(const std::string& pid, const std::string& link) {
 }
 
 std::string LinkOf(uint32_t inode) { return absl::StrCat("socket:[", inode, "]"); }
-
-// The directory and those below it; empty when it is not there.
-std::vector<std::string> GroupsUnder(const std::string& directory) {
-  std::vector<std::string> groups;
-  struct stat status;
-  if (stat(directory.c_str(), &status) == 0) groups.push_back(directory);
-  for (std::size_t i = 0; i < groups.size(); ++i) {
-    const Folder folder(opendir(groups[i].c_str()));
-    if (folder == nullptr) continue;
-    for (const dirent* entry = readdir(folder.get()); entry != nullptr; entry = readdir(folder.get())) {
-      if (entry->d_type != DT_DIR || entry->d_name[0] == '.' || groups.size() == kMostGroups) continue;
-      groups.push_back(absl::StrCat(groups[i], "/", entry->d_name));
-    }
-  }
-  return groups;
-}
 
 bool IsNamedByKernel(const Listener& listener, const std::string& group) {
   struct stat status;
@@ -113,6 +99,19 @@ std::set<uint32_t> SocketsOf(pid_t pid) {
 
 }  // namespace
 
+std::vector<std::string> GroupsUnder(const std::string& directory) {
+  std::vector<std::string> groups;
+  std::error_code error;
+  if (!std::filesystem::is_directory(directory, error)) return groups;
+  groups.push_back(directory);
+  std::filesystem::recursive_directory_iterator entries(directory, error);
+  for (; !error && entries != std::filesystem::recursive_directory_iterator(); entries.increment(error)) {
+    std::error_code unseen;
+    if (entries->is_directory(unseen) && groups.size() < kMostGroups) groups.push_back(entries->path().string());
+  }
+  return groups;
+}
+
 v1::Answer OwnedByControlGroup(const Listener& listener, const std::string& control_group,
                                const ControlGroupRoots& roots) {
   // The root group holds everything, and what comes from outside must not lead elsewhere.
@@ -143,19 +142,12 @@ v1::Answer OwnedByControlGroup(const Listener& listener, const std::string& cont
 }
 
 std::string DescribeHolder(uint32_t socket_inode) {
-  const Folder folder(opendir("/proc"));
-  if (folder == nullptr) return "";
   int seen = 0;
-  for (const dirent* entry = readdir(folder.get()); entry != nullptr && seen < kMostProcesses;
-       entry = readdir(folder.get())) {
-    int pid = 0;
-    if (!absl::SimpleAtoi(entry->d_name, &pid)) continue;
-    ++seen;
-    if (HoldsSocket(entry->d_name, LinkOf(socket_inode)) != v1::ANSWER_YES) continue;
-    std::ifstream in(absl::StrCat("/proc/", pid, "/comm"));
-    std::string command;
-    std::getline(in, command);
-    return absl::StrCat(pid, " ", command);
+  for (const std::string& name : NamesIn("/proc", kMostConnections)) {
+    pid_t pid = 0;
+    if (!absl::SimpleAtoi(name, &pid)) continue;
+    if (++seen > kMostProcesses) break;
+    if (HoldsSocket(name, LinkOf(socket_inode)) == v1::ANSWER_YES) return absl::StrCat(pid, " ", ProgramOf(pid));
   }
   return "";
 }

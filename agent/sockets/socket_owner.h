@@ -23,6 +23,9 @@ struct ControlGroupRoots {
   std::vector<std::string> with_processes = {"/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"};
 };
 
+// A control group's directory and those below it, 64 at most; empty when it is not there.
+std::vector<std::string> GroupsUnder(const std::string& directory);
+
 // Whether the socket belongs to a unit with this control group ("/system.slice/jetty9.service") or a group below it. By
 // the kernel's word for the socket's control group where it names such a group's directory; otherwise by walking the
 // groups' processes' descriptors, bounded. Unknown when the group is not there or its processes could not be looked at.

@@ -6,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "agent/act/fields.h"
+#include "common/drill/actions.h"
 #include "tests/fuzz/demand.h"
 #include "tests/fuzz/text_or_wire.h"
 
@@ -70,7 +71,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (!jettyfleet::ReadTextOrWire(data, size, &action)) return 0;
   const std::string problem = jettyfleet::FieldProblem(action);
   Demand(problem.size() < 1000, "a problem is said shortly");
-  jettyfleet::IsUndo(action);
+  jettyfleet::Undoes(action);
   if (!problem.empty()) return 0;
   const absl::Duration timeout = jettyfleet::TimeoutOf(action);
   Demand(timeout >= absl::Milliseconds(100) && timeout <= absl::Hours(1), "an action's time is bounded");

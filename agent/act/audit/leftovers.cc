@@ -1,6 +1,5 @@
 #include "agent/act/audit/leftovers.h"
 
-#include <dirent.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/types.h>
@@ -9,7 +8,6 @@
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
-#include <memory>
 #include <set>
 #include <string>
 #include <system_error>
@@ -21,7 +19,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "agent/act/audit/audit_paths.h"
+#include "agent/act/actor_options.h"
 #include "agent/act/fault/control_group.h"
 #include "agent/act/fault/faults.h"
 #include "agent/act/fault/host_paths.h"
@@ -112,19 +110,11 @@ class Count {
   Count(absl::Time since, v1::CoreDumpsFact* fact) : since_(since), fact_(fact) {}
 
   void Walk(const std::string& directory, bool is_top) {
-    const std::unique_ptr<DIR, int (*)(DIR*)> open(opendir(directory.c_str()), &closedir);
-    if (open == nullptr) {
-      if (errno != ENOENT) Fail(absl::StrCat("cannot list ", directory, ": ", std::strerror(errno)));
-      return;
-    }
     std::vector<std::string> below;
-    for (;;) {
-      // An end and an error both give nullptr.
-      errno = 0;
-      const dirent* const entry = readdir(open.get());
-      if (entry == nullptr) break;
-      const std::string name = entry->d_name;
-      if (name == "." || name == "..") continue;
+    std::error_code error;
+    for (std::filesystem::directory_iterator entry(directory, error), end; !error && entry != end;
+         entry.increment(error)) {
+      const std::string name = entry->path().filename().string();
       if (++seen_ > kMostEntries) {
         return Fail(absl::StrCat(fact_->directory(), " has more than ", kMostEntries, " files; delete old core dumps"));
       }
@@ -138,7 +128,9 @@ class Count {
       if (S_ISREG(status.st_mode)) Add(name, absl::TimeFromTimespec(status.st_mtim));
       if (S_ISDIR(status.st_mode) && is_top) below.push_back(path);
     }
-    if (errno != 0) Fail(absl::StrCat("cannot list ", directory, ": ", std::strerror(errno)));
+    if (error && error != std::errc::no_such_file_or_directory) {
+      Fail(absl::StrCat("cannot list ", directory, ": ", error.message()));
+    }
     for (const std::string& path : below) Walk(path, /*is_top=*/false);
   }
 

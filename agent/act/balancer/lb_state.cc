@@ -1,14 +1,56 @@
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "agent/act/balancer/check_port.h"
 #include "agent/act/balancer/lb_server.h"
+#include "agent/act/outcome.h"
+#include "agent/act/task.h"
+#include "agent/act/tools.h"
 #include "agent/haproxy/admin_socket.h"
 #include "common/check_port.h"
 #include "common/haproxy/server_state.h"
 #include "common/text.h"
 
 namespace jettyfleet {
+namespace {
+
+// The port for balancers' checks (common/check_port.h) as a server that is ready or in maint: it is open or closed.
+
+std::vector<std::string> AskCommand(uint32_t port) {
+  return {"systemctl", "is-active", "--quiet", absl::StrCat(CheckPortUnit(port), ".socket")};
+}
+
+std::vector<std::string> SetCommand(uint32_t port, bool open) {
+  const std::string unit = CheckPortUnit(port);
+  if (open) return {"systemctl", "start", absl::StrCat(unit, ".socket")};
+  return {"systemctl", "stop", absl::StrCat(unit, ".socket"), absl::StrCat(unit, ".service")};
+}
+
+// What balancers make of it is not known here, so others are said to serve: nobody is hurried back.
+Task<absl::StatusOr<LbServerState>> ReadCheckPort(Tools& tools, uint32_t port) {
+  const CommandResult asked = co_await tools.Run(AskCommand(port));
+  if (!asked.status.ok()) co_return asked.status;
+  LbServerState state;
+  state.admin = asked.exit_code == 0 ? v1::LbServerFact::ADMIN_STATE_READY : v1::LbServerFact::ADMIN_STATE_MAINT;
+  state.weight = state.configured_weight = 1;
+  state.is_checked = state.others_serve = true;
+  co_return state;
+}
+
+// Also ends what is being passed on, so that a balancer that keeps its connection notices.
+Task<absl::Status> SetCheckPort(Tools& tools, uint32_t port, bool open) {
+  const CommandResult set = co_await tools.Run(SetCommand(port, open));
+  if (set.Worked()) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("systemctl could not ", open ? "open" : "close", " port ", port, ": ", WhyItFailed(set)));
+}
+
+}  // namespace
 
 std::string WhatItSaid(const std::string& answer) {
   const bool may_not = absl::StrContains(answer, "Permission denied");

@@ -9,7 +9,6 @@
 #include "agent/act/outcome.h"
 #include "agent/pacemaker/cib_elements.h"
 #include "agent/pacemaker/tool_facts.h"
-#include "common/file.h"
 #include "common/proto_time.h"
 #include "common/text.h"
 
@@ -48,6 +47,10 @@ std::vector<std::string> QuorumtoolCommand() { return {"corosync-quorumtool", "-
 std::vector<std::string> Cibadmin(std::string verb, std::string selector, std::string value) {
   return {"cibadmin", std::move(verb), std::move(selector), std::move(value)};
 }
+std::vector<std::string> WithXml(std::vector<std::string> argv, std::string xml) {
+  argv.insert(argv.end(), {"--xml-text", std::move(xml)});
+  return argv;
+}
 std::vector<std::string> WholeCib() { return {"cibadmin", "--query"}; }
 
 absl::StatusOr<CibDocument> ParseRead(const CommandResult& result) {
@@ -61,41 +64,10 @@ absl::StatusOr<CibDocument> ParseRead(const CommandResult& result) {
   return CibDocument::Parse(result.out);
 }
 
-// The CIB as it was read, the copy that pcs changes, and what differs. Removed however the change ends.
-class PcsFiles {
- public:
-  explicit PcsFiles(const std::string& scratch)
-      : read_(absl::StrCat(scratch, "-read.xml")),
-        changed_(absl::StrCat(scratch, "-changed.xml")),
-        patch_(absl::StrCat(scratch, "-patch.xml")) {}
-  ~PcsFiles() {
-    for (const std::string& file : {read_, changed_, patch_}) RemoveFile(file).IgnoreError();
-  }
-  PcsFiles(const PcsFiles&) = delete;
-  PcsFiles& operator=(const PcsFiles&) = delete;
-
-  absl::Status Write(absl::string_view cib) const {
-    if (absl::Status written = ReplaceFile(read_, cib); !written.ok()) return written;
-    return ReplaceFile(changed_, cib);
-  }
-
-  // `argv` on the copy.
-  std::vector<std::string> OnCopy(std::vector<std::string> argv) const {
-    argv.insert(argv.begin() + 1, {"-f", changed_});
-    return argv;
-  }
-  // Without the versions, which others may raise meanwhile.
-  std::vector<std::string> Compare() const {
-    return {"crm_diff", "--no-version", "--original", read_, "--new", changed_};
-  }
-  absl::Status WritePatch(absl::string_view patch) const { return ReplaceFile(patch_, patch); }
-  std::vector<std::string> Push() const { return {"cibadmin", "--patch", "--xml-file", patch_}; }
-
- private:
-  const std::string read_;
-  const std::string changed_;
-  const std::string patch_;
-};
+// Without the versions, which others may raise meanwhile.
+std::vector<std::string> CompareCommand(const ScratchFile& read, const ScratchFile& changed) {
+  return {"crm_diff", "--no-version", "--original", read.path(), "--new", changed.path()};
+}
 
 }  // namespace
 
@@ -118,16 +90,19 @@ Task<absl::Status> Cib::CheckQuorum() {
   co_return dc.status();
 }
 
-Task<absl::Status> Cib::CheckQuorumAndRest() {
+Task<v1::ActionResult> Cib::CheckQuorumAndRest(bool also_in_transition) {
   const absl::StatusOr<std::string> dc = co_await QuorateDc();
-  if (!dc.ok()) co_return dc.status();
+  if (!dc.ok()) co_return Refused(dc.status());
+  if (also_in_transition) co_return Done();
   const CommandResult asked = co_await tools_.Run(ControllerCommand(*dc));
   const std::string state = asked.status.ok() ? ParseControllerState(asked.out) : "";
-  if (state == "S_IDLE") co_return absl::OkStatus();
-  co_return absl::UnavailableError(
+  if (state == "S_IDLE") co_return Done();
+  v1::ActionResult refused = Refused(
       state.empty() ? absl::StrCat("cannot find out whether the cluster is idle: crmadmin: ", WhyItFailed(asked))
                     : absl::StrCat("the cluster is in transition (", OneLine(state), " on ", OneLine(*dc),
                                    "); try again when it is idle"));
+  refused.set_in_transition(true);
+  co_return refused;
 }
 
 Task<absl::StatusOr<CibDocument>> Cib::Read() {
@@ -147,24 +122,15 @@ bool Cib::IsNoClusterNode(const absl::Status& read) const {
 }
 
 Task<CommandResult> Cib::Create(std::string scope, std::string xml) {
-  std::vector<std::string> argv = Cibadmin("--create", "--scope", std::move(scope));
-  argv.push_back("--xml-text");
-  argv.push_back(std::move(xml));
-  co_return co_await tools_.Run(std::move(argv));
+  return tools_.Run(WithXml(Cibadmin("--create", "--scope", std::move(scope)), std::move(xml)));
 }
 
 Task<CommandResult> Cib::Modify(std::string xpath, std::string xml) {
-  std::vector<std::string> argv = Cibadmin("--modify", "--xpath", std::move(xpath));
-  argv.push_back("--xml-text");
-  argv.push_back(std::move(xml));
-  co_return co_await tools_.Run(std::move(argv));
+  return tools_.Run(WithXml(Cibadmin("--modify", "--xpath", std::move(xpath)), std::move(xml)));
 }
 
 Task<CommandResult> Cib::Replace(std::string xpath, std::string xml) {
-  std::vector<std::string> argv = Cibadmin("--replace", "--xpath", std::move(xpath));
-  argv.push_back("--xml-text");
-  argv.push_back(std::move(xml));
-  co_return co_await tools_.Run(std::move(argv));
+  return tools_.Run(WithXml(Cibadmin("--replace", "--xpath", std::move(xpath)), std::move(xml)));
 }
 
 Task<CommandResult> Cib::Delete(std::string xpath) {
@@ -180,18 +146,23 @@ Task<CommandResult> Cib::Delete(std::vector<std::string> xpaths) {
 }
 
 Task<CommandResult> Cib::ChangeByPcs(std::vector<std::string> argv) {
-  const PcsFiles files(scratch_);
+  const ScratchFile read(scratch_ + "-read.xml");
+  const ScratchFile changed(scratch_ + "-changed.xml");
+  const ScratchFile patch(scratch_ + "-patch.xml");
   CommandResult done;
-  done.status = files.Write(read_);
+  done.status = read.Write(read_);
+  if (done.status.ok()) done.status = changed.Write(read_);
   if (!done.status.ok()) co_return done;
-  done = co_await tools_.Run(files.OnCopy(std::move(argv)));
+  argv.insert(argv.begin() + 1, "-f");
+  argv.insert(argv.begin() + 2, changed.path());
+  done = co_await tools_.Run(std::move(argv));
   if (!done.Worked()) co_return done;
   // As `pcs cluster cib-push diff-against=` does it, which takes a second or two for starting Python once more.
-  done = co_await tools_.Run(files.Compare());
+  done = co_await tools_.Run(CompareCommand(read, changed));
   if (!done.status.ok() || done.exit_code != kDiffers) co_return done;
-  done.status = files.WritePatch(done.out);
+  done.status = patch.Write(done.out);
   if (!done.status.ok()) co_return done;
-  co_return co_await tools_.Run(files.Push());
+  co_return co_await tools_.Run(Cibadmin("--patch", "--xml-file", patch.path()));
 }
 
 std::string XpathOf(const v1::CibEntryFact& entry) {

@@ -12,6 +12,7 @@
 #include "agent/act/task.h"
 #include "agent/act/tools.h"
 #include "agent/pacemaker/cib_document.h"
+#include "proto/action.pb.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {
@@ -27,8 +28,9 @@ class Cib {
   Task<absl::Status> CheckQuorum();
   // The same, with the name of that DC.
   Task<absl::StatusOr<std::string>> QuorateDc();
-  // The same, and whether the cluster is at rest: Unavailable while the DC is not idle, or does not say.
-  Task<absl::Status> CheckQuorumAndRest();
+  // The last question before an act. DONE: the cluster has quorum and, unless `also_in_transition`, is at rest. REFUSED
+  // otherwise, with in_transition while the DC is not idle, or does not say.
+  Task<v1::ActionResult> CheckQuorumAndRest(bool also_in_transition);
 
   // Unavailable: this host has no cibadmin. FailedPrecondition: the cluster does not run on this host. InvalidArgument:
   // what was printed is no CIB. DeadlineExceeded, Internal: cibadmin hung or failed.
@@ -63,8 +65,6 @@ class Cib {
   const std::string scratch_;
   std::string read_;  // by ReadToChange
 };
-
-inline constexpr int kCibExists = 108;
 
 // Finds exactly this entry and, where it has an end, only while it still has it: whoever armed it anew under the same
 // id keeps it. Empty when the entry's id could not stand in an XPath.

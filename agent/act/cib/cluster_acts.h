@@ -49,6 +49,12 @@ Task<std::vector<v1::ActionResult>> EvictNodes(Cib& cib, LeaseStore& leases,
 // where the node is in standby already, by whomever: its end would not be ours.
 Task<v1::ActionResult> StandbyNode(Cib& cib, LeaseStore& leases, std::string operation_id, v1::StandbyNode act);
 
+// Undo: takes the elements out of the CIB by their ids, all at once so that Pacemaker starts what may start together,
+// and drops the records. DONE too for an id that it does not hold. With quorum only. `lease_ids` is asked once, after
+// the question for quorum, for whoever came meanwhile; one result for each, in their order.
+Task<std::vector<v1::ActionResult>> RemoveCibLeases(Cib& cib, LeaseStore& leases,
+                                                    std::function<std::vector<std::string>()> lease_ids);
+
 // Changes the cluster's configuration through pcs: looks, checks quorum and rest, acts, and looks again.
 
 // For every action that PcsCommand (cib_change.h) knows. Fields are checked. REFUSED with in_transition while the

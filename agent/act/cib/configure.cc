@@ -71,18 +71,8 @@ Task<v1::ActionResult> Configure(Cib& cib, v1::Action action) {
   CibChange change = ChangeFor(action, *document);
   if (change.state == CibChange::State::kThere) co_return Done();
   if (change.state == CibChange::State::kImpossible) co_return Refused(change.what);
-  // No conditional expression: GCC 12 miscompiles those that await.
-  absl::Status fit;
-  if (action.also_in_transition()) {
-    fit = co_await cib.CheckQuorum();
-  } else {
-    fit = co_await cib.CheckQuorumAndRest();
-  }
-  if (!fit.ok()) {
-    v1::ActionResult refused = Refused(fit);
-    refused.set_in_transition(absl::IsUnavailable(fit));
-    co_return refused;
-  }
+  const v1::ActionResult fit = co_await cib.CheckQuorumAndRest(action.also_in_transition());
+  if (fit.outcome() != v1::ActionResult::OUTCOME_DONE) co_return fit;
   if (action.has_cleanup_resource()) {
     // It changes the cluster's history, not its configuration: there is nothing to look at but how it ended.
     const CommandResult acted = co_await cib.tools().Run(CleanupCommand(action.cleanup_resource()));
@@ -114,12 +104,8 @@ Task<v1::ActionResult> FailInstance(Cib& cib, std::string operation_id, v1::Fail
   if (!document->FindPrimitive(act.resource()).has_value()) {
     co_return Refused(absl::StrCat("the cluster has no primitive resource ", act.resource()));
   }
-  const absl::Status fit = co_await cib.CheckQuorumAndRest();
-  if (!fit.ok()) {
-    v1::ActionResult refused = Refused(fit);
-    refused.set_in_transition(absl::IsUnavailable(fit));
-    co_return refused;
-  }
+  const v1::ActionResult fit = co_await cib.CheckQuorumAndRest(/*also_in_transition=*/false);
+  if (fit.outcome() != v1::ActionResult::OUTCOME_DONE) co_return fit;
   const CommandResult told = co_await cib.tools().Run(FailCommand(act));
   if (told.Worked()) co_return Done();
   co_return WithoutEffect("crm_resource --fail", told);

@@ -1,5 +1,3 @@
-#include "agent/act/cib/cluster_acts.h"
-
 #include <fstream>
 #include <map>
 #include <pugixml.hpp>
@@ -10,48 +8,35 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/act/cib/cib_change.h"
+#include "agent/act/cib/cluster_acts.h"
 #include "agent/act/outcome.h"
 #include "agent/pacemaker/cib_document.h"
-#include "common/file.h"
 #include "common/text.h"
 
 namespace jettyfleet {
 namespace {
 
-// Files of ours on which changes of the cluster are tried. Owned by one prediction. Removed however that ends, also
-// when the agent stops in the middle of it.
-class CibCopy {
- public:
-  // Private files whose names begin with `scratch` (a path).
-  explicit CibCopy(const std::string& scratch)
-      : path_(absl::StrCat(scratch, "-cib.xml")), next_(absl::StrCat(scratch, "-next.xml")) {}
-  ~CibCopy() {
-    RemoveFile(path_).IgnoreError();
-    RemoveFile(next_).IgnoreError();
-  }
-  CibCopy(const CibCopy&) = delete;
-  CibCopy& operator=(const CibCopy&) = delete;
+// Files of ours on which changes of the cluster are tried. Owned by one prediction.
+struct CibCopy {
+  // Their names begin with `scratch` (a path).
+  explicit CibCopy(const std::string& scratch) : now(scratch + "-cib.xml"), next(scratch + "-next.xml") {}
 
   // Both exist afterwards: crm_simulate would make the next one readable for a group, but keeps the mode of one that is
   // there.
-  absl::Status Write(absl::string_view cib) {
-    if (absl::Status written = ReplaceFile(path_, cib); !written.ok()) return written;
-    return ReplaceFile(next_, "");
+  absl::Status Write(absl::string_view cib) const {
+    if (absl::Status written = now.Write(cib); !written.ok()) return written;
+    return next.Write("");
   }
 
-  const std::string& path() const { return path_; }
-  const std::string& next() const { return next_; }
-  void Swap() { std::swap(path_, next_); }
-
- private:
-  std::string path_;
-  std::string next_;
+  ScratchFile now;
+  ScratchFile next;
 };
 
 std::vector<std::string> QueryCib() { return {"cibadmin", "--query"}; }
 
-std::vector<std::string> Simulate(const std::string& file, const std::string& next) {
-  return {"crm_simulate", "--simulate", "--output-as=xml", "--xml-file", file, "--save-output", next};
+std::vector<std::string> Simulate(const CibCopy& copy) {
+  return {"crm_simulate",  "--simulate",    "--output-as=xml", "--xml-file",
+          copy.now.path(), "--save-output", copy.next.path()};
 }
 
 v1::Prediction Unknown(absl::string_view why) {
@@ -72,8 +57,6 @@ std::string ReadText(const std::string& path) {
   return text.str();
 }
 
-absl::StatusOr<CibDocument> ReadCopy(const std::string& path) { return CibDocument::Parse(ReadText(path)); }
-
 // Needed: pcs may try it. The same judgement as before the act itself.
 CibChange Judge(const v1::Action& action, const absl::StatusOr<CibDocument>& document) {
   if (!document.ok()) return {CibChange::State::kImpossible, std::string(document.status().message())};
@@ -86,7 +69,7 @@ CibChange Judge(const v1::Action& action, const absl::StatusOr<CibDocument>& doc
 using Look = v1::PredictTransition;
 
 std::vector<std::string> SimulateCause(const Look& look, const CibCopy& copy, const std::string& interval) {
-  std::vector<std::string> argv = Simulate(copy.path(), copy.next());
+  std::vector<std::string> argv = Simulate(copy);
   if (look.cause() == Look::CAUSE_MONITOR_FAILS) {
     argv.insert(argv.end(),
                 {"--op-inject", absl::StrCat(look.resource(), "_monitor_", interval, "@", look.node(), "=7")});
@@ -96,7 +79,7 @@ std::vector<std::string> SimulateCause(const Look& look, const CibCopy& copy, co
 }
 
 std::vector<std::string> SimulateReturn(const Look& look, const CibCopy& copy) {
-  std::vector<std::string> argv = Simulate(copy.path(), copy.next());
+  std::vector<std::string> argv = Simulate(copy);
   if (look.cause() == Look::CAUSE_NODE_LOST) argv.insert(argv.end(), {"--node-up", look.node()});
   return argv;
 }
@@ -146,7 +129,8 @@ Task<v1::ActionResult> PredictActions(Tools& tools, std::string scratch, v1::Pre
       *prediction = Unknown(absl::StrCat("an earlier step could not be tried: ", broken));
       continue;
     }
-    const absl::StatusOr<CibDocument> document = ReadCopy(copy.path());
+    const std::string text = ReadText(copy.now.path());
+    const absl::StatusOr<CibDocument> document = CibDocument::Parse(text);
     const CibChange change = Judge(action, document);
     if (change.state == CibChange::State::kThere) {
       *prediction = Nothing();
@@ -157,10 +141,10 @@ Task<v1::ActionResult> PredictActions(Tools& tools, std::string scratch, v1::Pre
       *prediction = Unknown(broken);
       continue;
     }
-    const absl::StatusOr<std::string> after = CibAfter(action, ReadText(copy.path()));
-    const absl::Status put = after.ok() ? ReplaceFile(copy.path(), *after) : after.status();
+    const absl::StatusOr<std::string> after = CibAfter(action, text);
+    const absl::Status put = after.ok() ? copy.now.Write(*after) : after.status();
     if (absl::IsUnimplemented(put)) {
-      const CommandResult changed = co_await tools.Run(PcsCommand(action, *document, copy.path()));
+      const CommandResult changed = co_await tools.Run(PcsCommand(action, *document, copy.now.path()));
       if (!changed.Worked()) broken = absl::StrCat("pcs: ", WhyItFailed(changed));
     } else if (!put.ok()) {
       broken = std::string(put.message());
@@ -169,7 +153,7 @@ Task<v1::ActionResult> PredictActions(Tools& tools, std::string scratch, v1::Pre
       *prediction = Unknown(broken);
       continue;
     }
-    const CommandResult simulated = co_await tools.Run(Simulate(copy.path(), copy.next()));
+    const CommandResult simulated = co_await tools.Run(Simulate(copy));
     if (!simulated.Worked()) {
       broken = absl::StrCat("crm_simulate: ", WhyItFailed(simulated));
       *prediction = Unknown(broken);
@@ -177,7 +161,7 @@ Task<v1::ActionResult> PredictActions(Tools& tools, std::string scratch, v1::Pre
     }
     *prediction = ReadSimulation(simulated.out);
     prediction->set_command(ShellLine(PcsCommand(action, *document)));
-    copy.Swap();
+    copy.now.Swap(copy.next);
   }
   co_return result;
 }
@@ -200,7 +184,7 @@ Task<v1::ActionResult> Predict(Tools& tools, std::string scratch, Look look) {
   v1::ActionResult result = DoneWith(PredictionFrom(simulated));
   if (!look.and_return() || result.predictions(0).predicted() != v1::ANSWER_YES) co_return result;
   v1::Prediction* const on_return = result.add_predictions();
-  const absl::StatusOr<std::string> over = CibWithout(look, ReadText(copy.next()));
+  const absl::StatusOr<std::string> over = CibWithout(look, ReadText(copy.next.path()));
   const absl::Status kept = over.ok() ? copy.Write(*over) : over.status();
   if (!kept.ok()) {
     *on_return = Unknown(kept.message());

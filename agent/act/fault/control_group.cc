@@ -23,6 +23,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "agent/act/outcome.h"
+#include "agent/sockets/socket_owner.h"
 #include "common/file.h"
 #include "common/text.h"
 #include "common/unique_fd.h"
@@ -94,22 +95,7 @@ std::vector<absl::StatusOr<UnitCondition>> ParseEach(const std::vector<std::stri
 }
 
 constexpr std::size_t kMostProcesses = 4096;
-constexpr std::size_t kMostGroups = 64;  // below one unit
 constexpr std::size_t kFileLimitBytes = 64 << 10;
-
-// The directory and those below it; empty when it is not there.
-std::vector<std::string> GroupsUnder(const std::string& directory) {
-  std::vector<std::string> groups;
-  std::error_code error;
-  if (!std::filesystem::is_directory(directory, error)) return groups;
-  groups.push_back(directory);
-  std::filesystem::recursive_directory_iterator entries(directory, error);
-  for (; !error && entries != std::filesystem::recursive_directory_iterator(); entries.increment(error)) {
-    std::error_code unseen;
-    if (entries->is_directory(unseen) && groups.size() < kMostGroups) groups.push_back(entries->path().string());
-  }
-  return groups;
-}
 
 // Whether a line of cgroup.events says that `name` is 1.
 bool Says(absl::string_view events, absl::string_view name) {
@@ -136,6 +122,29 @@ absl::Status Problem(absl::string_view what, pid_t process) {
 // A JVM's threads stand still within milliseconds, save for one that waits for a disk.
 constexpr absl::Duration kLongestFreeze = absl::Milliseconds(500);
 
+// To every process of the group, those too that come into being meanwhile (bounded). OK where there is none left.
+// FailedPrecondition: this very process is one of them, and none was signalled.
+absl::Status SignalGroup(const ControlGroup& group, int signal) {
+  std::set<pid_t> signalled;
+  for (int pass = 0; pass < kMostPasses; ++pass) {
+    const absl::StatusOr<std::set<pid_t>> processes = group.Processes();
+    if (absl::IsNotFound(processes.status())) return absl::OkStatus();
+    if (!processes.ok()) return processes.status();
+    if (processes->count(getpid()) > 0) {
+      return absl::FailedPreconditionError(absl::StrCat(group.name(), " contains this agent itself"));
+    }
+    bool more = false;
+    for (const pid_t process : *processes) {
+      if (!signalled.insert(process).second) continue;
+      more = true;
+      const absl::Status sent = SignalProcess(process, signal, [&] { return group.Has(process); });
+      if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
+    }
+    if (!more) return absl::OkStatus();
+  }
+  return absl::UnavailableError(absl::StrCat(group.name(), " starts processes faster than they can be signalled"));
+}
+
 }  // namespace
 
 Task<std::vector<absl::StatusOr<UnitCondition>>> ReadUnitStates(Tools& tools, std::vector<std::string> units) {
@@ -143,13 +152,9 @@ Task<std::vector<absl::StatusOr<UnitCondition>>> ReadUnitStates(Tools& tools, st
   co_return ParseEach(units, shown);
 }
 
-Task<absl::StatusOr<UnitCondition>> ReadUnitState(Tools& tools, std::string unit) {
-  const std::vector<absl::StatusOr<UnitCondition>> states = co_await ReadUnitStates(tools, JustOne(unit));
-  co_return states.front();
-}
-
 Task<absl::StatusOr<UnitCondition>> ReadRunningUnit(Tools& tools, std::string unit) {
-  absl::StatusOr<UnitCondition> state = co_await ReadUnitState(tools, unit);
+  const std::vector<absl::StatusOr<UnitCondition>> states = co_await ReadUnitStates(tools, JustOne(unit));
+  const absl::StatusOr<UnitCondition>& state = states.front();
   if (!state.ok()) co_return state;
   if (state->active_state != "active" || state->control_group.empty()) {
     co_return absl::FailedPreconditionError(absl::StrCat(unit, ".service is ", OneLine(state->active_state),
@@ -241,38 +246,13 @@ absl::Status ControlGroup::AwaitFrozen(absl::Duration longest) const {
 }
 
 absl::Status SignalProcess(pid_t process, int signal, const std::function<bool()>& still_meant) {
-  const int fd = static_cast<int>(syscall(SYS_pidfd_open, process, 0));
-  if (fd < 0) return Problem("cannot open", process);
-  absl::Status status;
+  const UniqueFd fd(static_cast<int>(syscall(SYS_pidfd_open, process, 0)));
+  if (!fd.ok()) return Problem("cannot open", process);
   if (!still_meant()) {
-    status =
-        absl::NotFoundError(absl::StrCat("process ", process, " has ended, and another process has its number now"));
-  } else if (syscall(SYS_pidfd_send_signal, fd, signal, nullptr, 0) != 0) {
-    status = Problem("cannot signal", process);
+    return absl::NotFoundError(absl::StrCat("process ", process, " has ended, and another process has its number now"));
   }
-  close(fd);
-  return status;
-}
-
-absl::Status SignalGroup(const ControlGroup& group, int signal) {
-  std::set<pid_t> signalled;
-  for (int pass = 0; pass < kMostPasses; ++pass) {
-    const absl::StatusOr<std::set<pid_t>> processes = group.Processes();
-    if (absl::IsNotFound(processes.status())) return absl::OkStatus();
-    if (!processes.ok()) return processes.status();
-    if (processes->count(getpid()) > 0) {
-      return absl::FailedPreconditionError(absl::StrCat(group.name(), " contains this agent itself"));
-    }
-    bool more = false;
-    for (const pid_t process : *processes) {
-      if (!signalled.insert(process).second) continue;
-      more = true;
-      const absl::Status sent = SignalProcess(process, signal, [&] { return group.Has(process); });
-      if (!sent.ok() && !absl::IsNotFound(sent)) return sent;
-    }
-    if (!more) return absl::OkStatus();
-  }
-  return absl::UnavailableError(absl::StrCat(group.name(), " starts processes faster than they can be signalled"));
+  if (syscall(SYS_pidfd_send_signal, fd.get(), signal, nullptr, 0) != 0) return Problem("cannot signal", process);
+  return absl::OkStatus();
 }
 
 absl::Status StandStill(const ControlGroup& group, bool by_signal) {

@@ -33,7 +33,6 @@ struct UnitCondition {
 // One for each unit (without ".service"), in their order, from one question to systemd. Unavailable: it could not be
 // asked, or its answer makes no sense.
 Task<std::vector<absl::StatusOr<UnitCondition>>> ReadUnitStates(Tools& tools, std::vector<std::string> units);
-Task<absl::StatusOr<UnitCondition>> ReadUnitState(Tools& tools, std::string unit);
 
 // The same, of a unit that runs: active, with a control group. FailedPrecondition: it does not.
 Task<absl::StatusOr<UnitCondition>> ReadRunningUnit(Tools& tools, std::string unit);
@@ -73,10 +72,6 @@ class ControlGroup {
 // Holds on to the process first (pidfd), then asks `still_meant` whether it is the one that is meant, and only then
 // signals it. NotFound: it is gone, or is another one. PermissionDenied and others: the kernel said no.
 absl::Status SignalProcess(pid_t process, int signal, const std::function<bool()>& still_meant);
-
-// To every process of the group, those too that come into being meanwhile (bounded). OK where there is none left.
-// FailedPrecondition: this very process is one of them, and none was signalled.
-absl::Status SignalGroup(const ControlGroup& group, int signal);
 
 // `by_signal`: SIGSTOP to each, where the kernel cannot freeze the group; otherwise cgroup.freeze, and the kernel's
 // word for it (blocks for half a second at most). Not OK: some may stand still and some not.

@@ -78,17 +78,14 @@ Task<v1::ActionResult> FillDisk(FaultHands& hands, v1::FillDisk act) {
   if (!why_not.empty()) co_return Refused(why_not);
   const absl::StatusOr<UnitCondition> unit = co_await ReadRunningUnit(hands.cib.tools(), act.unit());
   if (!unit.ok()) co_return Refused(unit.status());
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
   v1::LeaseRecord wanted = FaultRecord(hands, HostFault::kDiskFull, act.lease_id(), act.mount_point());
   wanted.set_filling_file(absl::StrCat(act.mount_point(), "/", act.lease_id(), kSuffix));
-  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, FromProto(act.duration()));
-  if (!armed.ok()) co_return Refused(armed.status());
-  // Whoever asks again does not know what became of it: from the beginning.
-  absl::Status filled = EmptyDisk(paths, *armed);
-  if (filled.ok()) filled = Fill(paths, act.mount_point(), armed->filling_file());
-  if (!filled.ok()) co_return co_await TakeBack(hands.cib.tools(), hands.leases, paths, *armed, filled);
-  co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const FaultAct fill = [&paths, &act](const v1::LeaseRecord& armed) -> Task<absl::Status> {
+    // Whoever asks again does not know what became of it: from the beginning.
+    const absl::Status emptied = EmptyDisk(paths, armed);
+    co_return emptied.ok() ? Fill(paths, act.mount_point(), armed.filling_file()) : emptied;
+  };
+  co_return co_await BreakOnLease(hands, act.unit(), /*fenced=*/"", wanted, FromProto(act.duration()), fill);
 }
 
 absl::Status EmptyDisk(const HostPaths& paths, const v1::LeaseRecord& record) {

@@ -49,57 +49,80 @@ Task<absl::Status> EnsureTimer(FaultHands& hands, v1::LeaseRecord held) {
   co_return co_await ArmTimer(tools, held.timer_unit(), end, delay, hands.undo_command(held.lease().id()));
 }
 
-}  // namespace
-
-FaultGate GateOf(const FaultHands& hands, const std::string& unit) {
-  FaultGate gate;
-  gate.operation_id = hands.operation_id;
-  gate.also_in_transition = hands.also_in_transition;
-  gate.unit = unit;
-  return gate;
-}
-
-FaultGate GateWithFencingHere(const FaultHands& hands) {
-  FaultGate gate = GateOf(hands, "");
-  gate.fenced = hands.options.node;
-  gate.fenced_is_this_host = true;
-  return gate;
-}
-
-Task<v1::ActionResult> PassFaultGate(Cib& cib, FaultGate gate) {
+Task<v1::ActionResult> PassFaultGate(FaultHands& hands, std::string unit, std::string fenced) {
+  Cib& cib = hands.cib;
   const absl::StatusOr<CibDocument> document = co_await cib.Read();
   if (!document.ok()) co_return Refused(document.status());
-  const v1::ActionResult allowed = CheckLockAllows(*document, gate.operation_id, cib.tools().clock().WallNow());
+  const v1::ActionResult allowed = CheckLockAllows(*document, hands.operation_id, cib.tools().clock().WallNow());
   if (allowed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return allowed;
   if (document->InMaintenanceMode()) {
     co_return Refused("the cluster is in maintenance mode, so Pacemaker would not recover from the fault");
   }
-  if (!gate.unit.empty() && !document->RunsUnit(gate.unit)) {
-    co_return Refused(absl::StrCat("the cluster has no resource systemd:", gate.unit,
+  if (!unit.empty() && !document->RunsUnit(unit)) {
+    co_return Refused(absl::StrCat("the cluster has no resource systemd:", unit,
                                    "; jettyfleet breaks only units that the cluster runs"));
   }
-  if (!gate.fenced.empty()) {
-    if (document->NodeId(gate.fenced).empty()) {
-      co_return Refused(absl::StrCat("the cluster has no node ", gate.fenced));
+  if (!fenced.empty()) {
+    if (document->NodeId(fenced).empty()) {
+      co_return Refused(absl::StrCat("the cluster has no node ", fenced));
     }
-    const absl::Status fencing = co_await CheckFencing(cib.tools(), *document, gate.fenced);
+    const absl::Status fencing = co_await CheckFencing(cib.tools(), *document, fenced);
     if (!fencing.ok()) co_return Refused(fencing);
-    if (gate.fenced_is_this_host) {
+    if (fenced == hands.options.node) {
       const absl::Status starts = co_await CheckStartsAtBoot(cib.tools());
       if (!starts.ok()) co_return Refused(starts);
     }
   }
-  absl::Status fit;
-  if (gate.also_in_transition) {
-    fit = co_await cib.CheckQuorum();
-  } else {
-    fit = co_await cib.CheckQuorumAndRest();
-  }
-  if (fit.ok()) co_return Done();
-  v1::ActionResult refused = Refused(fit);
-  refused.set_in_transition(absl::IsUnavailable(fit));
-  co_return refused;
+  co_return co_await cib.CheckQuorumAndRest(hands.also_in_transition);
 }
+
+// Whether this host may arm it: empty, or one line why not. It holds one lease of a fault at a time; the same id for
+// the same thing is one that is in force still.
+std::string WhyNotArmed(const FaultHands& hands, const v1::LeaseRecord& wanted) {
+  const std::string& id = wanted.lease().id();
+  for (const auto& [other_id, other] : hands.leases.leases()) {
+    if (other_id == id && !IsSameFault(other, wanted)) {
+      return absl::StrCat("lease id ", id, " is used already, for ", other.lease().kind(), " of ",
+                          other.lease().target());
+    }
+    if (other_id == id && FromProto(other.lease().ends_at()) <= hands.cib.tools().clock().WallNow()) {
+      return absl::StrCat("too late: lease ", id, " has ended and is being undone");
+    }
+    if (other_id != id && FaultOf(other.lease()).has_value()) {
+      return absl::StrCat("this host is under another fault: ", other_id, " (", other.lease().kind(), " of ",
+                          other.lease().target(), "); undo it first");
+    }
+  }
+  return "";
+}
+
+// Record, then timer; `duration` begins now, by this host's clock. The lease that is in force: where the same is armed
+// already, that one, with its own end. Not OK: nothing was done.
+Task<absl::StatusOr<v1::LeaseRecord>> ArmFault(FaultHands& hands, v1::LeaseRecord wanted, absl::Duration duration) {
+  const std::string why_not = WhyNotArmed(hands, wanted);
+  if (!why_not.empty()) co_return absl::FailedPreconditionError(why_not);
+  const std::string id = wanted.lease().id();
+  if (const v1::LeaseRecord* const found = hands.leases.Find(id); found != nullptr) {
+    // Whoever asks again does not know what became of it.
+    v1::LeaseRecord held = *found;
+    const absl::Status timed = co_await EnsureTimer(hands, held);
+    if (!timed.ok()) co_return timed;
+    co_return held;
+  }
+  Tools& tools = hands.cib.tools();
+  const absl::Time now = tools.clock().WallNow();
+  const absl::Time end = now + duration;
+  *wanted.mutable_lease()->mutable_armed_at() = ToProto(now);
+  *wanted.mutable_lease()->mutable_ends_at() = ToProto(end);
+  wanted.set_timer_unit(TimerUnit(id, end));
+  const absl::Status armed = co_await ArmTimedLease(tools, hands.leases, wanted, std::nullopt, hands.undo_command(id));
+  if (!armed.ok()) co_return armed;
+  if (tools.clock().WallNow() < end) co_return wanted;
+  co_await EndTimedLease(tools, hands.leases, wanted);
+  co_return absl::FailedPreconditionError("too late: the lease ended before the act, so nothing was done");
+}
+
+}  // namespace
 
 absl::StatusOr<int> ParseFenceDevices(absl::string_view xml) {
   pugi::xml_document document;
@@ -152,48 +175,6 @@ v1::LeaseRecord FaultRecord(const FaultHands& hands, HostFault fault, const std:
   return record;
 }
 
-std::string WhyNotArmed(const FaultHands& hands, const v1::LeaseRecord& wanted) {
-  const std::string& id = wanted.lease().id();
-  for (const auto& [other_id, other] : hands.leases.leases()) {
-    if (other_id == id && !IsSameFault(other, wanted)) {
-      return absl::StrCat("lease id ", id, " is used already, for ", other.lease().kind(), " of ",
-                          other.lease().target());
-    }
-    if (other_id == id && FromProto(other.lease().ends_at()) <= hands.cib.tools().clock().WallNow()) {
-      return absl::StrCat("too late: lease ", id, " has ended and is being undone");
-    }
-    if (other_id != id && FaultOf(other.lease()).has_value()) {
-      return absl::StrCat("this host is under another fault: ", other_id, " (", other.lease().kind(), " of ",
-                          other.lease().target(), "); undo it first");
-    }
-  }
-  return "";
-}
-
-Task<absl::StatusOr<v1::LeaseRecord>> ArmFault(FaultHands& hands, v1::LeaseRecord wanted, absl::Duration duration) {
-  const std::string why_not = WhyNotArmed(hands, wanted);
-  if (!why_not.empty()) co_return absl::FailedPreconditionError(why_not);
-  const std::string id = wanted.lease().id();
-  if (const v1::LeaseRecord* const found = hands.leases.Find(id); found != nullptr) {
-    // Whoever asks again does not know what became of it.
-    v1::LeaseRecord held = *found;
-    const absl::Status timed = co_await EnsureTimer(hands, held);
-    if (!timed.ok()) co_return timed;
-    co_return held;
-  }
-  Tools& tools = hands.cib.tools();
-  const absl::Time now = tools.clock().WallNow();
-  const absl::Time end = now + duration;
-  *wanted.mutable_lease()->mutable_armed_at() = ToProto(now);
-  *wanted.mutable_lease()->mutable_ends_at() = ToProto(end);
-  wanted.set_timer_unit(TimerUnit(id, end));
-  const absl::Status armed = co_await ArmTimedLease(tools, hands.leases, wanted, std::nullopt, hands.undo_command(id));
-  if (!armed.ok()) co_return armed;
-  if (tools.clock().WallNow() < end) co_return wanted;
-  co_await EndTimedLease(tools, hands.leases, wanted);
-  co_return absl::FailedPreconditionError("too late: the lease ended before the act, so nothing was done");
-}
-
 Task<v1::ActionResult> UndoFaultLease(Tools& tools, LeaseStore& leases, HostPaths paths, v1::LeaseRecord record) {
   const absl::Status undone = co_await LiftFault(tools, std::move(paths), record);
   if (!undone.ok()) co_return ResultOf(undone);
@@ -211,14 +192,27 @@ Task<v1::ActionResult> UndoFault(Tools& tools, LeaseStore& leases, HostPaths pat
   co_return co_await UndoFaultLease(tools, leases, std::move(paths), *found);
 }
 
-Task<v1::ActionResult> TakeBack(Tools& tools, LeaseStore& leases, HostPaths paths, v1::LeaseRecord record,
-                                absl::Status why) {
-  const v1::ActionResult undone = co_await UndoFaultLease(tools, leases, std::move(paths), record);
+Task<v1::ActionResult> BeginFault(FaultHands& hands, std::string unit, std::string fenced) {
+  const v1::ActionResult passed = co_await PassFaultGate(hands, unit, fenced);
+  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
+  const absl::Status noted = hands.note_begun();
+  co_return noted.ok() ? Done() : Refused(noted);
+}
+
+Task<v1::ActionResult> BreakOnLease(FaultHands& hands, std::string unit, std::string fenced, v1::LeaseRecord wanted,
+                                    absl::Duration duration, const FaultAct& act) {
+  const v1::ActionResult passed = co_await PassFaultGate(hands, unit, fenced);
+  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
+  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, duration);
+  if (!armed.ok()) co_return Refused(armed.status());
+  const absl::Status broken = co_await act(*armed);
+  if (broken.ok()) co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const v1::ActionResult undone = co_await UndoFaultLease(hands.cib.tools(), hands.leases, hands.options.paths, *armed);
   const bool back = undone.outcome() == v1::ActionResult::OUTCOME_DONE;
   const std::string what_of_it =
       back ? std::string("the fault was undone")
            : absl::StrCat("the fault could not be undone yet (", undone.message(), "); its timer will try again");
-  co_return ResultOf(absl::Status(why.code(), absl::StrCat(why.message(), "; ", what_of_it)));
+  co_return ResultOf(absl::Status(broken.code(), absl::StrCat(broken.message(), "; ", what_of_it)));
 }
 
 }  // namespace jettyfleet

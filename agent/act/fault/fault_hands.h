@@ -36,24 +36,20 @@ struct FaultHands {
   bool also_in_transition;
 };
 
-// What this fault asks of the cluster; fields are checked.
-struct FaultGate {
-  std::string operation_id;
-  bool also_in_transition = false;
-  std::string unit;    // not empty: it must be one that the cluster manages
-  std::string fenced;  // not empty: a node that may be fenced, and has to come back from that
-  bool fenced_is_this_host = false;
-};
+// Every fault passes the same gate; fields are checked. `unit`, unless empty, must be one that the cluster manages.
+// `fenced`, unless empty, is a node that may be fenced, and has to come back from that. The fault is REFUSED, with
+// in_transition where the cluster is not at rest, where another operation holds the lock, in maintenance mode, without
+// such a unit, with fencing that would not bring the node back, and without quorum. Quorum and rest are asked last,
+// right before the act.
 
-// For a fault that the cluster ends or that undoes itself; `unit` may be empty.
-FaultGate GateOf(const FaultHands& hands, const std::string& unit);
-// For one that may get this host fenced.
-FaultGate GateWithFencingHere(const FaultHands& hands);
+// For a fault without a lease: the gate, then the note that it was begun. DONE: the act may follow.
+Task<v1::ActionResult> BeginFault(FaultHands& hands, std::string unit, std::string fenced);
 
-// DONE with no message: it may be. REFUSED, and why, with in_transition where the cluster is not at rest: another
-// operation holds the lock, maintenance mode, no such unit, fencing that would not bring the node back, no quorum.
-// Quorum and rest are asked last, right before the act.
-Task<v1::ActionResult> PassFaultGate(Cib& cib, FaultGate gate);
+// For a fault on a lease: the gate, the record, the timer, then `act`, which gets the lease that is in force. An act
+// that fails half-way is undone at once, and the result, FAILED or TIMED_OUT, says both.
+using FaultAct = std::function<Task<absl::Status>(const v1::LeaseRecord& armed)>;
+Task<v1::ActionResult> BreakOnLease(FaultHands& hands, std::string unit, std::string fenced, v1::LeaseRecord wanted,
+                                    absl::Duration duration, const FaultAct& act);
 
 // Whether a node that is fenced comes back by itself.
 
@@ -74,14 +70,6 @@ absl::StatusOr<int> ParseFenceDevices(absl::string_view xml);
 v1::LeaseRecord FaultRecord(const FaultHands& hands, HostFault fault, const std::string& lease_id,
                             const std::string& target);
 
-// Whether this host may arm it: empty, or one line why not. It holds one lease of a fault at a time; the same id for
-// the same thing is one that is in force still.
-std::string WhyNotArmed(const FaultHands& hands, const v1::LeaseRecord& wanted);
-
-// Record, then timer; `duration` begins now, by this host's clock. The lease that is in force: where the same is armed
-// already, that one, with its own end. Not OK: nothing was done.
-Task<absl::StatusOr<v1::LeaseRecord>> ArmFault(FaultHands& hands, v1::LeaseRecord wanted, absl::Duration duration);
-
 // The undo of a fault's lease, whichever kind it is: for the action, for its timer's one-shot, and for the sweep.
 
 // First what was broken, then the timer and the record. Writes nothing, asks no cluster. DONE too where it was undone
@@ -90,10 +78,6 @@ Task<v1::ActionResult> UndoFaultLease(Tools& tools, LeaseStore& leases, HostPath
 
 // By its id; DONE too where there is none. REFUSED: that lease is no fault's.
 Task<v1::ActionResult> UndoFault(Tools& tools, LeaseStore& leases, HostPaths paths, std::string lease_id);
-
-// For an act that failed half-way: undoes it at once, and says both. FAILED or TIMED_OUT.
-Task<v1::ActionResult> TakeBack(Tools& tools, LeaseStore& leases, HostPaths paths, v1::LeaseRecord record,
-                                absl::Status why);
 
 }  // namespace jettyfleet
 

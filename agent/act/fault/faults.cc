@@ -30,10 +30,8 @@ std::vector<std::string> StopCommand(const std::string& unit) {
 Task<v1::ActionResult> StopUnit(FaultHands& hands, v1::StopUnit act) {
   const absl::StatusOr<UnitCondition> unit = co_await ReadRunningUnit(hands.cib.tools(), act.unit());
   if (!unit.ok()) co_return Refused(unit.status());
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
-  const absl::Status noted = hands.note_begun();
-  if (!noted.ok()) co_return Refused(noted);
+  const v1::ActionResult begun = co_await BeginFault(hands, act.unit(), /*fenced=*/"");
+  if (begun.outcome() != v1::ActionResult::OUTCOME_DONE) co_return begun;
   const CommandResult stopped = co_await hands.cib.tools().Run(StopCommand(act.unit()));
   if (stopped.Worked()) co_return Done();
   co_return WithoutEffect("systemctl stop", stopped);
@@ -49,10 +47,8 @@ Task<v1::ActionResult> KillUnit(FaultHands& hands, v1::KillUnit act) {
     co_return Refused(absl::StrCat("the main process of ", act.unit(), ".service (", process,
                                    ") is not seen in its control group ", group.name()));
   }
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
-  const absl::Status noted = hands.note_begun();
-  if (!noted.ok()) co_return Refused(noted);
+  const v1::ActionResult begun = co_await BeginFault(hands, act.unit(), /*fenced=*/"");
+  if (begun.outcome() != v1::ActionResult::OUTCOME_DONE) co_return begun;
   co_return ResultOf(SignalProcess(process, SIGKILL, [&] { return group.Has(process); }));
 }
 
@@ -67,12 +63,8 @@ Task<v1::ActionResult> FenceNode(FaultHands& hands, v1::FenceNode act) {
   if (act.node() == hands.options.node) {
     co_return Refused(absl::StrCat(act.node(), " is this host itself: ask the agent of another node"));
   }
-  FaultGate gate = GateOf(hands, "");
-  gate.fenced = act.node();
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, gate);
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
-  const absl::Status noted = hands.note_begun();
-  if (!noted.ok()) co_return Refused(noted);
+  const v1::ActionResult begun = co_await BeginFault(hands, /*unit=*/"", act.node());
+  if (begun.outcome() != v1::ActionResult::OUTCOME_DONE) co_return begun;
   const CommandResult fenced = co_await hands.cib.tools().Run(RebootCommand(act.node()));
   if (fenced.Worked()) co_return Done();
   co_return WithoutEffect("stonith_admin --reboot", fenced);
@@ -144,6 +136,12 @@ void Set(v1::Answer available, absl::string_view why, v1::FaultMean* mean) {
   mean->set_why(OneLine(why));
 }
 
+// FailedPrecondition is a no; any other error is not knowing.
+void TellMean(const absl::Status& status, v1::FaultMean* mean) {
+  if (status.ok()) return Set(v1::ANSWER_YES, "", mean);
+  Set(absl::IsFailedPrecondition(status) ? v1::ANSWER_NO : v1::ANSWER_UNSPECIFIED, status.message(), mean);
+}
+
 }  // namespace
 
 Task<v1::ActionResult> CarryFault(FaultHands& hands, v1::Action action) {
@@ -199,11 +197,6 @@ Task<v1::ActionResult> AddInspectedMeans(Tools& tools, HostPaths paths, std::str
 absl::StatusOr<std::vector<std::string>> FilesOfFaults() {
   const absl::StatusOr<std::vector<std::string>> mounts = LocalMounts();
   return mounts.ok() ? FindFillingFiles(*mounts) : mounts;
-}
-
-void TellMean(const absl::Status& status, v1::FaultMean* mean) {
-  if (status.ok()) return Set(v1::ANSWER_YES, "", mean);
-  Set(absl::IsFailedPrecondition(status) ? v1::ANSWER_NO : v1::ANSWER_UNSPECIFIED, status.message(), mean);
 }
 
 Task<v1::ActionResult> LookAtFaultMeans(Tools& tools, HostPaths paths, std::string node, v1::LookAtFaultMeans act) {

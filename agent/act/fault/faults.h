@@ -40,9 +40,6 @@ absl::StatusOr<std::vector<std::string>> FilesOfFaults();
 // Always DONE: what could not be found out says so in its own place. `node`: this host's name. Fields are checked.
 Task<v1::ActionResult> LookAtFaultMeans(Tools& tools, HostPaths paths, std::string node, v1::LookAtFaultMeans act);
 
-// FailedPrecondition is a no; any other error is not knowing.
-void TellMean(const absl::Status& status, v1::FaultMean* mean);
-
 // Faults that a lease ends or that need more than one command, each with what takes it back. Fields are checked.
 
 // A unit whose processes all stand still: active, bound, deaf.
@@ -98,10 +95,6 @@ absl::StatusOr<std::vector<std::string>> FindFillingFiles(const std::vector<std:
 
 // Whether the process runs just that program: its executable by its whole path, as the kernel has it.
 bool RunsDaemon(const HostPaths& paths, pid_t process, const std::string& name);
-
-// The one process of the service's control group that runs it. NotFound: there is none; FailedPrecondition: more than
-// one.
-absl::StatusOr<pid_t> FindDaemon(const HostPaths& paths, const ControlGroup& service, const std::string& name);
 
 // SIGKILL. Order: the daemon, the gate (with fencing), the note that it was begun, the act. DONE:
 // it was sent.

@@ -121,15 +121,12 @@ Task<v1::ActionResult> BlackholePort(FaultHands& hands, v1::BlackholePort act) {
   if (!unit.ok()) co_return Refused(unit.status());
   const std::string why_not = WhyNotItsPort(act, unit->control_group, hands.options.paths);
   if (!why_not.empty()) co_return Refused(why_not);
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
   const v1::LeaseRecord wanted =
       FaultRecord(hands, HostFault::kPortBlackhole, act.lease_id(), absl::StrCat(act.unit(), ":", act.port()));
-  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, FromProto(act.duration()));
-  if (!armed.ok()) co_return Refused(armed.status());
-  const absl::Status dropped = co_await DropToPort(tools, act.lease_id(), static_cast<uint16_t>(act.port()));
-  if (!dropped.ok()) co_return co_await TakeBack(tools, hands.leases, hands.options.paths, *armed, dropped);
-  co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const FaultAct drop = [&](const v1::LeaseRecord&) {
+    return DropToPort(tools, act.lease_id(), static_cast<uint16_t>(act.port()));
+  };
+  co_return co_await BreakOnLease(hands, act.unit(), /*fenced=*/"", wanted, FromProto(act.duration()), drop);
 }
 
 Task<v1::ActionResult> PartitionNode(FaultHands& hands, v1::PartitionNode act) {
@@ -139,15 +136,10 @@ Task<v1::ActionResult> PartitionNode(FaultHands& hands, v1::PartitionNode act) {
   const std::vector<std::string> peers = PeersOf(act);
   const std::string why_not = WhyNotThese(peers, hands.options);
   if (!why_not.empty()) co_return Refused(why_not);
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateWithFencingHere(hands));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
   const v1::LeaseRecord wanted =
       FaultRecord(hands, HostFault::kPeerPartition, act.lease_id(), absl::StrJoin(peers, " "));
-  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, FromProto(act.duration()));
-  if (!armed.ok()) co_return Refused(armed.status());
-  const absl::Status dropped = co_await DropPeers(tools, act.lease_id(), peers);
-  if (!dropped.ok()) co_return co_await TakeBack(tools, hands.leases, hands.options.paths, *armed, dropped);
-  co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const FaultAct drop = [&](const v1::LeaseRecord&) { return DropPeers(tools, act.lease_id(), peers); };
+  co_return co_await BreakOnLease(hands, /*unit=*/"", hands.options.node, wanted, FromProto(act.duration()), drop);
 }
 
 Task<v1::ActionResult> BlockStore(FaultHands& hands, v1::BlockStore act) {
@@ -159,16 +151,11 @@ Task<v1::ActionResult> BlockStore(FaultHands& hands, v1::BlockStore act) {
   if (!why_not.empty()) co_return Refused(why_not);
   const absl::StatusOr<UnitCondition> unit = co_await ReadRunningUnit(tools, act.unit());
   if (!unit.ok()) co_return Refused(unit.status());
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
   const std::string target =
       absl::StrJoin(servers, " ", [](std::string* out, const Server& server) { out->append(TextOf(server)); });
   const v1::LeaseRecord wanted = FaultRecord(hands, HostFault::kStoreOutage, act.lease_id(), target);
-  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, FromProto(act.duration()));
-  if (!armed.ok()) co_return Refused(armed.status());
-  const absl::Status dropped = co_await DropToServers(tools, act.lease_id(), servers);
-  if (!dropped.ok()) co_return co_await TakeBack(tools, hands.leases, hands.options.paths, *armed, dropped);
-  co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const FaultAct drop = [&](const v1::LeaseRecord&) { return DropToServers(tools, act.lease_id(), servers); };
+  co_return co_await BreakOnLease(hands, act.unit(), /*fenced=*/"", wanted, FromProto(act.duration()), drop);
 }
 
 Task<absl::StatusOr<std::vector<v1::StoreEndpoint>>> FindStores(Tools& tools, v1::ResourceInspection seen) {

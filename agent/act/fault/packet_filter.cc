@@ -28,41 +28,13 @@ std::string ChainScript(const std::string& table, absl::string_view chain, absl:
   return absl::StrCat("\nadd chain inet ", table, " ", chain, " { type filter hook ", hook, " priority -300; }");
 }
 
+// In the place of one of that name, with a chain for what comes in.
+std::string TableScript(const std::string& table) {
+  return absl::StrCat(RemoveScript(table), "\nadd table inet ", table, ChainScript(table, "in", "input"));
+}
+
 std::string RuleScript(const std::string& table, absl::string_view chain, absl::string_view rule) {
   return absl::StrCat("\nadd rule inet ", table, " ", chain, " ", rule, " drop");
-}
-
-std::string PortScript(const std::string& table, uint16_t port) {
-  return absl::StrCat(RemoveScript(table), "\nadd table inet ", table, ChainScript(table, "in", "input"),
-                      RuleScript(table, "in", absl::StrCat("tcp dport ", port)));
-}
-
-std::string PeersScript(const std::string& table, const std::vector<std::string>& addresses) {
-  std::vector<std::string> v4;
-  std::vector<std::string> v6;
-  for (const std::string& address : addresses) (absl::StrContains(address, ':') ? v6 : v4).push_back(address);
-  std::string script = absl::StrCat(RemoveScript(table), "\nadd table inet ", table, ChainScript(table, "in", "input"),
-                                    ChainScript(table, "out", "output"));
-  const auto add = [&](absl::string_view protocol, const std::vector<std::string>& of) {
-    if (of.empty()) return;
-    const std::string set = absl::StrCat("{ ", absl::StrJoin(of, ", "), " }");
-    absl::StrAppend(&script, RuleScript(table, "in", absl::StrCat(protocol, " saddr ", set)),
-                    RuleScript(table, "out", absl::StrCat(protocol, " daddr ", set)));
-  };
-  add("ip", v4);
-  add("ip6", v6);
-  return script;
-}
-
-std::string ServersScript(const std::string& table, const std::vector<std::pair<std::string, uint16_t>>& servers) {
-  std::string script = absl::StrCat(RemoveScript(table), "\nadd table inet ", table, ChainScript(table, "in", "input"),
-                                    ChainScript(table, "out", "output"));
-  for (const auto& [address, port] : servers) {
-    const char* const protocol = absl::StrContains(address, ':') ? "ip6" : "ip";
-    absl::StrAppend(&script, RuleScript(table, "in", absl::StrCat(protocol, " saddr ", address, " tcp sport ", port)),
-                    RuleScript(table, "out", absl::StrCat(protocol, " daddr ", address, " tcp dport ", port)));
-  }
-  return script;
 }
 
 // nft points at the place with a last line of its own; the first one says what it is.
@@ -96,16 +68,34 @@ Task<absl::Status> CheckPacketFilter(Tools& tools) {
 }
 
 Task<absl::Status> DropToPort(Tools& tools, std::string table, uint16_t port) {
-  co_return co_await Install(tools, table, PortScript(table, port));
+  return Install(tools, table, TableScript(table) + RuleScript(table, "in", absl::StrCat("tcp dport ", port)));
 }
 
 Task<absl::Status> DropPeers(Tools& tools, std::string table, std::vector<std::string> addresses) {
-  co_return co_await Install(tools, table, PeersScript(table, addresses));
+  std::vector<std::string> v4;
+  std::vector<std::string> v6;
+  for (const std::string& address : addresses) (absl::StrContains(address, ':') ? v6 : v4).push_back(address);
+  std::string script = TableScript(table) + ChainScript(table, "out", "output");
+  const auto add = [&](absl::string_view protocol, const std::vector<std::string>& of) {
+    if (of.empty()) return;
+    const std::string set = absl::StrCat("{ ", absl::StrJoin(of, ", "), " }");
+    absl::StrAppend(&script, RuleScript(table, "in", absl::StrCat(protocol, " saddr ", set)),
+                    RuleScript(table, "out", absl::StrCat(protocol, " daddr ", set)));
+  };
+  add("ip", v4);
+  add("ip6", v6);
+  return Install(tools, std::move(table), std::move(script));
 }
 
 Task<absl::Status> DropToServers(Tools& tools, std::string table,
                                  std::vector<std::pair<std::string, uint16_t>> servers) {
-  co_return co_await Install(tools, table, ServersScript(table, servers));
+  std::string script = TableScript(table) + ChainScript(table, "out", "output");
+  for (const auto& [address, port] : servers) {
+    const char* const protocol = absl::StrContains(address, ':') ? "ip6" : "ip";
+    absl::StrAppend(&script, RuleScript(table, "in", absl::StrCat(protocol, " saddr ", address, " tcp sport ", port)),
+                    RuleScript(table, "out", absl::StrCat(protocol, " daddr ", address, " tcp dport ", port)));
+  }
+  return Install(tools, std::move(table), std::move(script));
 }
 
 Task<absl::Status> RemoveTable(Tools& tools, std::string table) {

@@ -40,6 +40,21 @@ std::vector<std::string> PathsOf(const std::string& name) {
   return {absl::StrCat("/usr/lib/pacemaker/", name), absl::StrCat("/usr/libexec/pacemaker/", name)};
 }
 
+// The one process of the service's control group that runs it. NotFound: there is none; FailedPrecondition: more than
+// one.
+absl::StatusOr<pid_t> FindDaemon(const HostPaths& paths, const ControlGroup& service, const std::string& name) {
+  const absl::StatusOr<std::set<pid_t>> processes = service.Processes();
+  if (!processes.ok()) return processes.status();
+  std::vector<pid_t> found;
+  for (const pid_t process : *processes) {
+    if (process > 1 && RunsDaemon(paths, process, name)) found.push_back(process);
+  }
+  if (found.size() == 1) return found[0];
+  const std::string where = absl::StrCat(" in the control group ", service.name());
+  if (found.empty()) return absl::NotFoundError(absl::StrCat("no process of ", name, where));
+  return absl::FailedPreconditionError(absl::StrCat(found.size(), " processes of ", name, where));
+}
+
 }  // namespace
 
 Task<v1::ActionResult> FreezeUnit(FaultHands& hands, v1::FreezeUnit act) {
@@ -53,16 +68,13 @@ Task<v1::ActionResult> FreezeUnit(FaultHands& hands, v1::FreezeUnit act) {
     co_return Refused(absl::StrCat("systemd would kill ", act.unit(), ".service before it could stop by itself: its ",
                                    "TimeoutStopSec is unknown, or less than twice the duration of the freeze"));
   }
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateOf(hands, act.unit()));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
   v1::LeaseRecord wanted = FaultRecord(hands, HostFault::kUnitFreeze, act.lease_id(), act.unit());
   wanted.set_control_group(group.name());
   wanted.set_stopped_by_signal(!group.HasFreezer());
-  const absl::StatusOr<v1::LeaseRecord> armed = co_await ArmFault(hands, wanted, FromProto(act.duration()));
-  if (!armed.ok()) co_return Refused(armed.status());
-  const absl::Status still = StandStill(group, armed->stopped_by_signal());
-  if (!still.ok()) co_return co_await TakeBack(hands.cib.tools(), hands.leases, paths, *armed, still);
-  co_return DoneUntil(FromProto(armed->lease().ends_at()));
+  const FaultAct freeze = [&group](const v1::LeaseRecord& armed) -> Task<absl::Status> {
+    co_return StandStill(group, armed.stopped_by_signal());
+  };
+  co_return co_await BreakOnLease(hands, act.unit(), /*fenced=*/"", wanted, FromProto(act.duration()), freeze);
 }
 
 absl::Status ThawUnit(const HostPaths& paths, const v1::LeaseRecord& record) {
@@ -84,19 +96,6 @@ bool RunsDaemon(const HostPaths& paths, pid_t process, const std::string& name) 
   return std::find(known.begin(), known.end(), path) != known.end();
 }
 
-absl::StatusOr<pid_t> FindDaemon(const HostPaths& paths, const ControlGroup& service, const std::string& name) {
-  const absl::StatusOr<std::set<pid_t>> processes = service.Processes();
-  if (!processes.ok()) return processes.status();
-  std::vector<pid_t> found;
-  for (const pid_t process : *processes) {
-    if (process > 1 && RunsDaemon(paths, process, name)) found.push_back(process);
-  }
-  if (found.size() == 1) return found[0];
-  const std::string where = absl::StrCat(" in the control group ", service.name());
-  if (found.empty()) return absl::NotFoundError(absl::StrCat("no process of ", name, where));
-  return absl::FailedPreconditionError(absl::StrCat(found.size(), " processes of ", name, where));
-}
-
 Task<v1::ActionResult> KillDaemon(FaultHands& hands, v1::KillDaemon act) {
   const HostPaths& paths = hands.options.paths;
   const std::string name = DaemonName(act.daemon());
@@ -106,10 +105,8 @@ Task<v1::ActionResult> KillDaemon(FaultHands& hands, v1::KillDaemon act) {
   const ControlGroup group(paths, unit->control_group);
   const absl::StatusOr<pid_t> process = FindDaemon(paths, group, name);
   if (!process.ok()) co_return Refused(process.status());
-  const v1::ActionResult passed = co_await PassFaultGate(hands.cib, GateWithFencingHere(hands));
-  if (passed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return passed;
-  const absl::Status noted = hands.note_begun();
-  if (!noted.ok()) co_return Refused(noted);
+  const v1::ActionResult begun = co_await BeginFault(hands, /*unit=*/"", hands.options.node);
+  if (begun.outcome() != v1::ActionResult::OUTCOME_DONE) co_return begun;
   co_return ResultOf(
       SignalProcess(*process, SIGKILL, [&] { return group.Has(*process) && RunsDaemon(paths, *process, name); }));
 }

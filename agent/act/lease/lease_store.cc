@@ -5,11 +5,11 @@
 #include <system_error>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "agent/act/field_options.h"
 #include "agent/act/outcome.h"
 #include "agent/json_file.h"
+#include "agent/restart_sequence.h"
 #include "common/drill/actions.h"
 #include "common/file.h"
 #include "common/proto_time.h"
@@ -17,14 +17,8 @@
 namespace jettyfleet {
 namespace {
 
-constexpr char kBootIdPath[] = "/proc/sys/kernel/random/boot_id";
 constexpr absl::string_view kSuffix = ".json";
 constexpr int kMostLeases = 1000;
-
-std::string ReadBootId() {
-  const absl::StatusOr<std::string> id = ReadSmallFile(kBootIdPath, 100);
-  return id.ok() ? std::string(absl::StripAsciiWhitespace(*id)) : "unknown";
-}
 
 absl::Status ReadLease(const std::string& path, const std::string& lease_id, v1::LeaseRecord* record) {
   const absl::Status read = ReadJsonFile(path, record);
@@ -40,7 +34,7 @@ absl::Status ReadLease(const std::string& path, const std::string& lease_id, v1:
 }  // namespace
 
 LeaseStore::LeaseStore(const std::string& state_dir)
-    : directory_(absl::StrCat(state_dir, "/leases")), boot_id_(ReadBootId()) {}
+    : directory_(absl::StrCat(state_dir, "/leases")), boot_id_(BootId("unknown")) {}
 
 absl::Status LeaseStore::Open() {
   if (const absl::Status made = MakeDirectory(directory_); !made.ok()) return made;
@@ -77,6 +71,10 @@ absl::Status LeaseStore::Reload() {
   }
   leases_ = std::move(found);
   return first_problem;
+}
+
+bool LeaseStore::HasCibLease() const {
+  return std::any_of(leases_.begin(), leases_.end(), [](const auto& held) { return IsCibLease(held.second.lease()); });
 }
 
 const v1::LeaseRecord* LeaseStore::Find(const std::string& lease_id) const {

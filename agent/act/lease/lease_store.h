@@ -40,6 +40,7 @@ class LeaseStore {
   absl::Status Reload();
 
   const std::map<std::string, v1::LeaseRecord>& leases() const { return leases_; }
+  bool HasCibLease() const;
   // Null: none.
   const v1::LeaseRecord* Find(const std::string& lease_id) const;
   // `kind`: kLbServerLease or kLbWeightLease; a server may be under one of each.

@@ -58,6 +58,12 @@ absl::Status StatusOf(absl::string_view what, const CommandResult& result) {
   return absl::Status(code, absl::StrCat(what, ": ", WhyItFailed(result)));
 }
 
+Task<absl::Status> DisarmTimer(Tools& tools, std::string unit) {
+  // The timer only: its service may be what is running this.
+  const CommandResult result = co_await tools.Run(StopCommand(absl::StrCat(unit, ".timer")));
+  co_return StatusOf("systemctl stop", result);
+}
+
 }  // namespace
 
 std::string TimerUnit(absl::string_view lease_id, absl::Time end) {
@@ -80,12 +86,6 @@ Task<absl::Status> ArmTimer(Tools& tools, std::string unit, absl::Time end, absl
                             std::vector<std::string> undo) {
   const CommandResult result = co_await tools.Run(SystemdRunCommand(unit, end, delay, undo));
   co_return StatusOf("systemd-run", result);
-}
-
-Task<absl::Status> DisarmTimer(Tools& tools, std::string unit) {
-  // The timer only: its service may be what is running this.
-  const CommandResult result = co_await tools.Run(StopCommand(absl::StrCat(unit, ".timer")));
-  co_return StatusOf("systemctl stop", result);
 }
 
 Task<absl::Status> DisarmAllTimers(Tools& tools) {

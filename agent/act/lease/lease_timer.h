@@ -36,7 +36,6 @@ Task<absl::Status> ArmTimer(Tools& tools, std::string unit, absl::Time end, absl
                             std::vector<std::string> undo);
 
 // Best effort: a timer that is left finds nothing to undo.
-Task<absl::Status> DisarmTimer(Tools& tools, std::string unit);
 Task<absl::Status> DisarmAllTimers(Tools& tools);
 
 // What leases that this host itself ends have in common (HAProxy servers, faults): a record on its disk, and a systemd

@@ -2,7 +2,6 @@
 
 #include <sys/stat.h>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "agent/json_file.h"
 #include "common/file.h"
@@ -75,11 +74,6 @@ void MaintenanceFiles::ForgetPackages() const {
 
 bool IsOver(const v1::MaintenanceRecord& record) {
   return record.maintenance().phase() == v1::MaintenanceFact::PHASE_OVER;
-}
-
-std::string BootId() {
-  const absl::StatusOr<std::string> id = ReadSmallFile("/proc/sys/kernel/random/boot_id", 100);
-  return id.ok() ? std::string(absl::StripAsciiWhitespace(*id)) : "";
 }
 
 }  // namespace jettyfleet

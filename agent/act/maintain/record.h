@@ -46,9 +46,6 @@ class MaintenanceFiles {
 
 bool IsOver(const v1::MaintenanceRecord& record);
 
-// This boot's, as the kernel tells it.
-std::string BootId();
-
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_AGENT_ACT_MAINTAIN_RECORD_H_

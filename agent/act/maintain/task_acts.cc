@@ -15,6 +15,7 @@
 #include "agent/act/maintain/record.h"
 #include "agent/act/maintain/task_program.h"
 #include "agent/act/outcome.h"
+#include "agent/restart_sequence.h"
 #include "common/log.h"
 #include "common/maintenance/task_name.h"
 #include "common/proto_time.h"

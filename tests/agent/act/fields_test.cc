@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "agent/act/field_options.h"
+#include "common/drill/actions.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -59,11 +60,11 @@ TEST(FieldsTest, WeightsAndAddresses) {
   v1::Action action = Base();
   Weight(action);
   EXPECT_EQ(FieldProblem(action), "");
-  EXPECT_FALSE(IsUndo(action));
+  EXPECT_FALSE(Undoes(action));
   Weight(action).set_mode(v1::SetLbWeight::MODE_BACK);
   Weight(action).clear_duration();
   EXPECT_EQ(FieldProblem(action), "");
-  EXPECT_TRUE(IsUndo(action)) << "it is never too late";
+  EXPECT_TRUE(Undoes(action)) << "it is never too late";
   Weight(action).set_mode(v1::SetLbWeight::MODE_CONFIGURED);
   Weight(action).clear_lease_id();
   EXPECT_EQ(FieldProblem(action), "");
@@ -203,9 +204,9 @@ TEST(FieldsTest, ReadyNeedsNoDuration) {
   act.set_server("s");
   act.set_state(v1::LbServerFact::ADMIN_STATE_READY);
   EXPECT_EQ(FieldProblem(action), "");
-  EXPECT_TRUE(IsUndo(action));
+  EXPECT_TRUE(Undoes(action));
   act.set_state(v1::LbServerFact::ADMIN_STATE_DRAIN);
-  EXPECT_FALSE(IsUndo(action));
+  EXPECT_FALSE(Undoes(action));
 }
 
 TEST(FieldsTest, ServersAreNamedAsInTheDescription) {

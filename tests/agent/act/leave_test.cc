@@ -1,6 +1,6 @@
-#include "agent/act/leave.h"
 
 #include "absl/strings/str_format.h"
+#include "agent/act/undo.h"
 #include "tests/agent/act/actor_fixture.h"
 
 namespace jettyfleet {

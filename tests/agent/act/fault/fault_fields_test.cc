@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/act/fields.h"
+#include "common/drill/actions.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -87,7 +88,7 @@ std::vector<v1::Action> OneOfEach() {
 TEST(FaultFields, OneOfEachIsAllowed) {
   for (const v1::Action& action : OneOfEach()) {
     EXPECT_EQ(FieldProblem(action), "") << action.ShortDebugString();
-    EXPECT_FALSE(IsUndo(action));
+    EXPECT_FALSE(Undoes(action));
   }
 }
 
@@ -124,7 +125,7 @@ TEST(FaultFields, UndoNeedsNeitherTimeNorOperation) {
   action.set_id("u");
   action.mutable_undo_fault()->set_lease_id("jettyfleet-a");
   EXPECT_EQ(FieldProblem(action), "");
-  EXPECT_TRUE(IsUndo(action));
+  EXPECT_TRUE(Undoes(action));
   action.mutable_undo_fault()->set_lease_id("jettyfleet-../a");
   EXPECT_THAT(FieldProblem(action), HasSubstr("field lease_id"));
 }

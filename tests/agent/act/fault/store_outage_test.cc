@@ -1,5 +1,5 @@
 #include "agent/act/fault/faults.h"
-#include "agent/act/run_to_end.h"
+#include "agent/act/task.h"
 #include "tests/agent/act/fault/fault_fixture.h"
 
 namespace jettyfleet {

@@ -12,7 +12,7 @@
 #include <fstream>
 #include <string>
 
-#include "agent/act/run_to_end.h"
+#include "agent/act/task.h"
 #include "common/proto_time.h"
 #include "tests/agent/act/maintain/host_double.h"
 #include "tests/testing/agent/fake_clock.h"

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "agent/act/maintain/record.h"
-#include "agent/act/run_to_end.h"
+#include "agent/act/task.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/agent/scripted_runner.h"
 
