@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -51,21 +50,20 @@ std::vector<std::string> AllowedBy(pugi::xml_node constraint, const std::string&
   return allowed;
 }
 
-void ReadTime(std::string text, google::protobuf::Timestamp* (v1::CibEntryFact::*mutable_time)(),
-              v1::CibEntryFact* entry) {
+void ReadEnd(std::string text, v1::CibEntryFact* entry) {
   // Pacemaker takes a blank between date and time as well, and people write it.
   std::replace(text.begin(), text.end(), ' ', 'T');
   absl::Time time;
   std::string error;
   if (!absl::ParseTime(absl::RFC3339_full, text, &time, &error)) return;
   // Abseil also reads "infinite-future", which is no time to Pacemaker.
-  if (time != absl::InfiniteFuture() && time != absl::InfinitePast()) *(entry->*mutable_time)() = ToProto(time);
+  if (time != absl::InfiniteFuture() && time != absl::InfinitePast()) *entry->mutable_ends_at() = ToProto(time);
 }
 
 void ReadRuleEnd(pugi::xml_node rule, v1::CibEntryFact* entry) {
   for (const pugi::xml_node date : rule.children("date_expression")) {
     if (std::string(date.attribute("operation").value()) == "lt") {
-      ReadTime(date.attribute("end").value(), &v1::CibEntryFact::mutable_ends_at, entry);
+      ReadEnd(date.attribute("end").value(), entry);
     }
   }
 }
@@ -102,17 +100,11 @@ v1::CibEntryFact LockEntry(pugi::xml_node set) {
     const char* const value = pair.attribute("value").value();
     if (name == "jettyfleet-holder") entry.set_holder(value);
     if (name == "jettyfleet-operation") entry.set_operation_id(value);
-    if (name == "jettyfleet-ends") ReadTime(value, &v1::CibEntryFact::mutable_ends_at, &entry);
+    if (name == "jettyfleet-ends") ReadEnd(value, &entry);
     uint64_t epoch = 0;
     if (name == "jettyfleet-epoch" && absl::SimpleAtoi(value, &epoch)) entry.set_epoch(epoch);
   }
   return entry;
-}
-
-// Pacemaker's own words for true.
-bool IsTrue(std::string value) {
-  absl::AsciiStrToLower(&value);
-  return value == "true" || value == "on" || value == "yes" || value == "y" || value == "1";
 }
 
 std::map<std::string, std::string> MetaOf(pugi::xml_node resource) {
@@ -229,11 +221,6 @@ std::optional<CibDocument::Primitive> CibDocument::FindPrimitive(const std::stri
   const ResourceAgent agent = AgentOf(found);
   primitive.agent =
       absl::StrCat(agent.resource_class, ":", agent.provider, agent.provider.empty() ? "" : ":", agent.type);
-  for (const pugi::xml_node operation : OperationsOf(found)) {
-    if (std::string(operation.attribute("name").value()) == "monitor" && !FindsStopped(operation)) {
-      primitive.monitor_interval = operation.attribute("interval").value();
-    }
-  }
   primitive.meta = MetaOf(found);
   if (std::string(found.parent().name()) != "resources") {
     primitive.parent = found.parent().attribute("id").value();

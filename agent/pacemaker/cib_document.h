@@ -19,8 +19,7 @@ namespace jettyfleet {
 class CibDocument {
  public:
   struct Primitive {
-    std::string agent;             // "systemd:jetty9"
-    std::string monitor_interval;  // as written: "30s"; empty when there is no monitor
+    std::string agent;  // "systemd:jetty9"
     std::map<std::string, std::string> meta;
     std::string parent;  // the clone or group it is in; empty when none
     std::map<std::string, std::string> parent_meta;

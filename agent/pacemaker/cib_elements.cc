@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -118,40 +119,20 @@ bool IsLeftOut(const pugi::xml_node& element) {
   return name == "standby" || absl::StartsWith(name, kReleasePrefix);
 }
 
-class LeftOut : public pugi::xml_tree_walker {
- public:
-  bool for_each(pugi::xml_node& element) override {
-    if (IsLeftOut(element)) found.push_back(element);
-    return true;
-  }
-  std::vector<pugi::xml_node> found;
-};
+// A standby that came and went leaves its set behind.
+bool IsEmptySetOfNode(const pugi::xml_node& element) {
+  return Is(element, "instance_attributes") && Is(element.parent(), "node") && !element.first_child();
+}
 
-// A node's attribute sets that are empty now: a standby that came and went leaves its set behind.
-class EmptySets : public pugi::xml_tree_walker {
- public:
-  bool for_each(pugi::xml_node& element) override {
-    if (Is(element, "instance_attributes") && Is(element.parent(), "node") && !element.first_child()) {
-      found.push_back(element);
-    }
-    return true;
+void SortAttributes(pugi::xml_node element) {
+  std::vector<std::pair<std::string, std::string>> attributes;
+  for (const pugi::xml_attribute& attribute : element.attributes()) {
+    attributes.emplace_back(attribute.name(), attribute.value());
   }
-  std::vector<pugi::xml_node> found;
-};
-
-class SortAttributes : public pugi::xml_tree_walker {
- public:
-  bool for_each(pugi::xml_node& element) override {
-    std::vector<std::pair<std::string, std::string>> attributes;
-    for (const pugi::xml_attribute& attribute : element.attributes()) {
-      attributes.emplace_back(attribute.name(), attribute.value());
-    }
-    std::sort(attributes.begin(), attributes.end());
-    while (element.first_attribute()) element.remove_attribute(element.first_attribute());
-    for (const auto& [name, value] : attributes) element.append_attribute(name.c_str()) = value.c_str();
-    return true;
-  }
-};
+  std::sort(attributes.begin(), attributes.end());
+  element.remove_attributes();
+  for (const auto& [name, value] : attributes) element.append_attribute(name.c_str()) = value.c_str();
+}
 
 class IntoDigest : public pugi::xml_writer {
  public:
@@ -159,18 +140,20 @@ class IntoDigest : public pugi::xml_writer {
   Sha256 digest;
 };
 
-// Not while walking.
-template <typename Walker>
-void RemoveAll(pugi::xml_node root) {
-  Walker walker;
-  root.traverse(walker);
+void RemoveAll(pugi::xml_node root, bool (*unwanted)(const pugi::xml_node&)) {
+  const pugi::xpath_node_set all = root.select_nodes("descendant::*");
   // What lies in another comes after it, so the last first.
-  for (auto element = walker.found.rbegin(); element != walker.found.rend(); ++element) {
-    element->parent().remove_child(*element);
+  for (std::size_t i = all.size(); i-- > 0;) {
+    if (unwanted(all[i].node())) all[i].parent().remove_child(all[i].node());
   }
 }
 
 }  // namespace
+
+bool IsTrue(std::string value) {
+  absl::AsciiStrToLower(&value);
+  return value == "true" || value == "on" || value == "yes" || value == "y" || value == "1";
+}
 
 std::string OneSpelling(const std::string& agent) {
   const std::size_t colon = agent.find(':');
@@ -205,11 +188,7 @@ std::vector<pugi::xml_node> OperationsOf(pugi::xml_node primitive) {
 
 bool IsDisabled(pugi::xml_node operation) {
   const std::string enabled = operation.attribute("enabled").value();
-  if (enabled.empty()) return false;
-  for (const char* const yes : {"true", "on", "yes", "y", "1"}) {
-    if (absl::EqualsIgnoreCase(enabled, yes)) return false;
-  }
-  return true;
+  return !enabled.empty() && !IsTrue(enabled);
 }
 
 bool FindsStopped(pugi::xml_node operation) {
@@ -274,10 +253,9 @@ std::optional<bool> RuleFits(pugi::xml_node rule, RuleParts parts) { return Fits
 std::string ConfigurationDigest(const pugi::xml_node& configuration) {
   pugi::xml_document copy;
   pugi::xml_node root = copy.append_copy(configuration);
-  RemoveAll<LeftOut>(root);
-  RemoveAll<EmptySets>(root);
-  SortAttributes sort;
-  copy.traverse(sort);
+  RemoveAll(root, IsLeftOut);
+  RemoveAll(root, IsEmptySetOfNode);
+  for (const pugi::xpath_node& found : copy.select_nodes("descendant::*")) SortAttributes(found.node());
   IntoDigest into;
   root.print(into, "", pugi::format_raw);
   return absl::BytesToHexString(into.digest.Finish());

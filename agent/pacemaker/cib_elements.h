@@ -25,6 +25,9 @@ struct ResourceAgent {
   std::string type;
 };
 
+// Pacemaker's own words for true.
+bool IsTrue(std::string value);
+
 // "systemd:jetty9" for all that Pacemaker takes for that unit ("service:jetty9.service"); any other agent as it is.
 std::string OneSpelling(const std::string& agent);
 

@@ -205,9 +205,7 @@ absl::StatusOr<v1::CibFact> ParseCib(const std::string& xml) {
   for (const pugi::xml_node& set : configuration.child("crm_config").children("cluster_property_set")) {
     if (absl::StartsWith(set.attribute("id").value(), "jettyfleet-")) continue;
     for (const pugi::xml_node& pair : set.children("nvpair")) {
-      v1::MetaAttribute* const property = fact.add_properties();
-      property->set_name(pair.attribute("name").value());
-      property->set_value(pair.attribute("value").value());
+      AddOne(pair.attribute("name").value(), pair.attribute("value").value(), fact.mutable_properties());
     }
   }
   for (const auto& [name, value] : DefaultsOf(configuration.child("rsc_defaults"), {})) {

@@ -55,7 +55,7 @@ TEST(CibDocumentTest, WhatATemplateSaysHoldsUnlessThePrimitiveSaysOtherwise) {
       </primitive>)");
   const auto meta = ElementsAre(Pair("failure-timeout", "60s"), Pair("migration-threshold", "5"));
   EXPECT_THAT(cib.FindPrimitive("jetty")->meta, meta);
-  EXPECT_EQ(cib.FindPrimitive("jetty")->monitor_interval, "20s");
+  EXPECT_EQ(cib.Operations("jetty", "monitor").at(0).interval, "20s");
   EXPECT_THAT(*cib.Meta("jetty"), meta);
   ASSERT_THAT(cib.Operations("jetty", "monitor"), SizeIs(1));
   EXPECT_EQ(cib.Operations("jetty", "monitor")[0].interval, "20s");
