@@ -133,19 +133,15 @@ int main(int argc, char** argv) {
   uint64_t size = 0;
   uint64_t rate = 0;
   uint32_t keep = 0;
-  std::string unit;
   int64_t before_us = 0;
   CLI::App app("jettyfleet's stager: brings archives beside their targets and puts them in place, for the agent");
   app.set_version_flag("--version", kVersion);
   app.require_subcommand(1);
   const auto configures = [&](CLI::App* command) {
     command->add_option("--state", source.places.state_dir, "the agent's state directory");
-    command->add_option_function<std::string>("--place-unit", [&](const std::string& name) { place.set_unit(name); },
-                                              "of a configuration: whose it is; without .service");
-    command->add_option_function<std::string>("--place-node", [&](const std::string& name) { place.set_node(name); },
-                                              "for ${node}");
-    command->add_option_function<std::string>(
-        "--place-address", [&](const std::string& address) { place.set_address(address); }, "for ${address}");
+    command->add_option("--place-unit", *place.mutable_unit(), "of a configuration: whose it is; without .service");
+    command->add_option("--place-node", *place.mutable_node(), "for ${node}");
+    command->add_option("--place-address", *place.mutable_address(), "for ${address}");
     command->add_option("--configuration-below", source.places.configuration_below,
                         "folder in which files that root executes may be changed as well");
   };
@@ -166,7 +162,7 @@ int main(int argc, char** argv) {
   configures(staging);
   CLI::App* const dropping = about(app.add_subcommand("drop", "remove it, unless it is in place"));
   CLI::App* const switching = about(app.add_subcommand("switch", "put it in place"));
-  switching->add_option("--unit", unit, "must not run; without .service")->required();
+  switching->add_option("--unit", *change.mutable_unit(), "must not run; without .service")->required();
   switching->add_option("--before-us", before_us, "not after this, in microseconds since 1970")->required();
   switching->add_option_function<std::vector<std::string>>(
       "--also",
@@ -210,7 +206,6 @@ int main(int argc, char** argv) {
   }
   change.set_target(target);
   change.set_sha256(sha256);
-  change.set_unit(unit);
   *change.mutable_before() = ToProto(absl::FromUnixMicros(before_us));
   *change.mutable_place() = place;
   return Print(SwitchArchive(

@@ -100,9 +100,10 @@ std::set<std::string> EnvironmentFilesOf(const UnitState& unit) {
   return files;
 }
 
-}  // namespace
-
+// The folder in which an administrator puts drop-ins of a unit (without ".service").
 std::string DropInFolder(const std::string& unit) { return absl::StrCat("/etc/systemd/system/", unit, ".service.d"); }
+
+}  // namespace
 
 absl::Status CheckEnvironmentFile(const std::string& path, const std::string& text) {
   std::vector<absl::string_view> lines = absl::StrSplit(text, absl::ByAnyChar("\n\r"));

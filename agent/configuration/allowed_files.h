@@ -18,9 +18,6 @@ namespace jettyfleet {
 absl::Status CheckAllowed(const UnitState& unit, const std::string& target, const v1::ConfigurationSet& set,
                           const std::vector<std::string>& below);
 
-// The folder in which an administrator puts drop-ins of a unit (without ".service").
-std::string DropInFolder(const std::string& unit);
-
 // One of a unit's drop-ins: of keys only a closed list that limits or describes, and of environment variables none that
 // steer other programs than Java. Pure.
 absl::Status CheckDropIn(const std::string& name, const std::string& text);

@@ -10,6 +10,8 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -17,13 +19,14 @@
 #include <pugixml.hpp>
 #include <system_error>
 #include <utility>
+#include <vector>
 
+#include "absl/status/status.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
-#include "agent/configuration/scratch_folder.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_layout.h"
 #include "agent/inspect/jetty/mask_secrets.h"
@@ -119,6 +122,16 @@ bool BelongsToBase(const JettyLayout& layout, const std::string& target) {
          std::filesystem::weakly_canonical(layout.base + "/start.ini", error).string() == folder + "/start.ini";
 }
 
+void RemoveLeftOnes(const std::string& above) {
+  std::error_code error;
+  const auto old = std::filesystem::file_time_type::clock::now() - std::chrono::hours(1);
+  std::vector<std::filesystem::path> left;
+  for (std::filesystem::directory_iterator entry(above, error), end; !error && entry != end; entry.increment(error)) {
+    if (std::error_code gone; entry->last_write_time(gone) < old && !gone) left.push_back(entry->path());
+  }
+  for (const std::filesystem::path& path : left) std::filesystem::remove_all(path, error);
+}
+
 }  // namespace
 
 std::vector<std::string> JavaOptionsIn(const v1::ConfigurationSet& set) {
@@ -200,6 +213,22 @@ std::string VariablesForTrial(const std::map<std::string, std::string>& environm
     absl::StrAppend(&variables, name, "=", value, absl::string_view("\0", 1));
   }
   return variables;
+}
+
+absl::StatusOr<ScratchFolder> ScratchFolder::Make(const std::string& above) {
+  if (absl::Status made = MakeDirectory(above); !made.ok()) return made;
+  RemoveLeftOnes(above);
+  std::string path = absl::StrCat(above, "/XXXXXX");
+  // Jetty's user has to see through it what lies below.
+  if (mkdtemp(path.data()) == nullptr || chmod(path.c_str(), 0755) < 0) {
+    return absl::UnavailableError(absl::StrCat(path, ": ", std::strerror(errno)));
+  }
+  return ScratchFolder(std::move(path));
+}
+
+ScratchFolder::~ScratchFolder() {
+  std::error_code ignored;
+  if (!path_.empty()) std::filesystem::remove_all(path_, ignored);
 }
 
 absl::Status TryConfiguration(const UnitState& unit, const std::string& target, const v1::ConfigurationSet& set,

@@ -4,9 +4,11 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "agent/inspect/jetty/jetty_layout.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "proto/configuration.pb.h"
@@ -27,6 +29,22 @@ std::string VariablesForTrial(const std::map<std::string, std::string>& environm
 
 // Every XML file can be parsed. FailedPrecondition names the file, the line and what is wrong. Pure.
 absl::Status CheckXmlFiles(const v1::ConfigurationSet& set);
+
+// A folder of one trial's own, removed with all that is in it: two trials at once see nothing of each other.
+class ScratchFolder {
+ public:
+  // In `above`, where it removes what trials have left that were killed.
+  static absl::StatusOr<ScratchFolder> Make(const std::string& above);
+  ScratchFolder(ScratchFolder&& other) noexcept : path_(std::exchange(other.path_, "")) {}
+  ScratchFolder& operator=(ScratchFolder&&) = delete;
+  ~ScratchFolder();
+  const std::string& path() const { return path_; }
+
+ private:
+  explicit ScratchFolder(std::string path) : path_(std::move(path)) {}
+
+  std::string path_;
+};
 
 struct PreviewOptions {
   std::string folders;  // ours, for the files while they are tried, in a folder for each trial

@@ -195,8 +195,8 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
   v1::Inspection& inspection = *result.mutable_inspection();
   *inspection.mutable_observed_at() = ToProto(absl::Now());
   std::vector<std::string> problems;
-  std::future<HostReading> host = std::async(std::launch::async, [] { return ReadHost(); });
-  std::future<ClusterDetails> cluster = std::async(std::launch::async, [] { return ReadClusterDetails(); });
+  std::future<v1::Inspection> host = std::async(std::launch::async, [] { return ReadHost(); });
+  std::future<v1::Inspection> cluster = std::async(std::launch::async, [] { return ReadClusterDetails(); });
 
   std::vector<Resource> resources;
   for (const v1::InspectedResource& resource : asked.resources()) resources.push_back(Begin(resource));
@@ -227,15 +227,9 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
   }
 
   if (asked.balancer()) *inspection.mutable_balancer() = ReadBalancerSetup(ReadUnit("haproxy").facts);
-  HostReading host_reading = host.get();
-  *inspection.mutable_host() = std::move(host_reading.fact);
-  problems.insert(problems.end(), host_reading.problems.begin(), host_reading.problems.end());
-  ClusterDetails details = cluster.get();
-  if (details.cluster_node) {
-    *inspection.mutable_ring() = std::move(details.ring);
-    *inspection.mutable_fail_counts() = {details.fail_counts.begin(), details.fail_counts.end()};
-    *inspection.mutable_constraints() = {details.constraints.begin(), details.constraints.end()};
-    problems.insert(problems.end(), details.problems.begin(), details.problems.end());
+  for (const v1::Inspection& part : {host.get(), cluster.get()}) {
+    inspection.MergeFrom(part);
+    if (!part.error().empty()) problems.push_back(part.error());
   }
   inspection.set_error(absl::StrJoin(problems, "; "));
   result.set_outcome(v1::ActionResult::OUTCOME_DONE);

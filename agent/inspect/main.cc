@@ -1,16 +1,16 @@
 // The agent's inspector: reads one request, looks, prints the result, and ends. A program of its own, so that an agent
 // neither stalls nor grows by what it reads, and so that a process with one thread can enter a unit's mount namespace.
-#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <cerrno>
 #include <csignal>
+#include <filesystem>
 #include <fstream>
 #include <iostream>
 #include <iterator>
 #include <optional>
 #include <string>
+#include <system_error>
 
 #include "absl/time/clock.h"
 #include "agent/inspect/document/read_document.h"
@@ -59,13 +59,8 @@ v1::ActionResult Carry(const MarkerOptions& options, const v1::Action& action) {
 }
 
 bool Print(const std::string& bytes) {
-  std::size_t written = 0;
-  while (written < bytes.size()) {
-    const ssize_t now = write(STDOUT_FILENO, bytes.data() + written, bytes.size() - written);
-    if (now < 0 && errno != EINTR) return false;
-    if (now > 0) written += static_cast<std::size_t>(now);
-  }
-  return true;
+  std::cout << bytes << std::flush;
+  return std::cout.good();
 }
 
 int Answer(const MarkerOptions& options, const std::string& request) {
@@ -116,18 +111,13 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGPIPE, SIG_IGN);
   if (evidence.unit.empty() && sweep == !request.empty()) return Fail("give --request FILE, --sweep or --evidence UNIT");
-  char self[4096];
-  const ssize_t length = readlink("/proc/self/exe", self, sizeof self);
-  if (length <= 0 || length == sizeof self) return Fail("cannot find out its own path");
-  options.sweep_command = {std::string(self, static_cast<std::size_t>(length)),
-                           "--state",
-                           options.state_dir,
-                           "--node",
-                           options.node,
-                           "--sweep"};
+  std::error_code unknown;
+  const std::string self = std::filesystem::read_symlink("/proc/self/exe", unknown).string();
+  if (unknown) return Fail("cannot find out its own path");
+  options.sweep_command = {self, "--state", options.state_dir, "--node", options.node, "--sweep"};
   if (!evidence.unit.empty()) {
     evidence.state_dir = options.state_dir;
-    evidence.program = options.sweep_command.front();
+    evidence.program = self;
     return Keep(evidence);
   }
   return sweep ? Sweep(options) : Answer(options, request);

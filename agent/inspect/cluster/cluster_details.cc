@@ -6,6 +6,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "agent/pacemaker/tool_facts.h"
 #include "common/run_command.h"
@@ -35,43 +36,44 @@ std::future<CommandOutput> Start(std::vector<std::string> argv, absl::Duration d
 
 template <typename Fact>
 void Take(absl::StatusOr<std::vector<Fact>> parsed, const CommandOutput& output, absl::string_view what,
-          std::vector<Fact>* facts, ClusterDetails* details) {
+          google::protobuf::RepeatedPtrField<Fact>* facts, std::vector<std::string>* problems) {
   if (!output.status.ok()) {
-    details->problems.push_back(absl::StrCat(what, ": ", output.status.message()));
+    problems->push_back(absl::StrCat(what, ": ", output.status.message()));
   } else if (!parsed.ok()) {
-    details->problems.push_back(absl::StrCat(what, ": ", parsed.status().message()));
+    problems->push_back(absl::StrCat(what, ": ", parsed.status().message()));
   } else {
-    *facts = *std::move(parsed);
+    facts->Assign(parsed->begin(), parsed->end());
   }
 }
 
 }  // namespace
 
-ClusterDetails ReadClusterDetails(absl::Duration deadline) {
+v1::Inspection ReadClusterDetails(absl::Duration deadline) {
   std::future<CommandOutput> ring_output = Start({"corosync-cfgtool", "-s"}, deadline);
   // The same words as the agent's own observation: fail counts are in it.
   std::future<CommandOutput> status_output =
       Start({"crm_mon", "--one-shot", "--inactive", "--output-as", "xml"}, deadline);
   std::future<CommandOutput> cib_output = Start({"cibadmin", "--query"}, deadline);
   const CommandOutput ring = ring_output.get(), status = status_output.get(), cib = cib_output.get();
-  ClusterDetails details;
-  details.cluster_node = !absl::IsNotFound(ring.status) || !absl::IsNotFound(status.status);
-  if (!details.cluster_node) return details;
+  v1::Inspection details;
+  if (absl::IsNotFound(ring.status) && absl::IsNotFound(status.status)) return details;
+  std::vector<std::string> problems;
   if (!ring.status.ok()) {
-    details.ring.set_error(std::string(ring.status.message()));
+    details.mutable_ring()->set_error(std::string(ring.status.message()));
   } else {
-    details.ring = ParseRingStatus(ring.out);
-    if (!details.ring.error().empty() && ring.exit_code != 0) {
-      details.ring.set_error(absl::StrCat("corosync-cfgtool -s: exit code ", ring.exit_code, ": ", FirstLine(ring)));
+    *details.mutable_ring() = ParseRingStatus(ring.out);
+    if (!details.ring().error().empty() && ring.exit_code != 0) {
+      details.mutable_ring()->set_error(
+          absl::StrCat("corosync-cfgtool -s: exit code ", ring.exit_code, ": ", FirstLine(ring)));
     }
   }
-  Take(ParseFailCounts(status.out), status, "fail counts", &details.fail_counts, &details);
+  Take(ParseFailCounts(status.out), status, "fail counts", details.mutable_fail_counts(), &problems);
   if (cib.status.ok() && cib.exit_code != 0) {
-    details.problems.push_back(
-        absl::StrCat("constraints: cibadmin --query: exit code ", cib.exit_code, ": ", FirstLine(cib)));
+    problems.push_back(absl::StrCat("constraints: cibadmin --query: exit code ", cib.exit_code, ": ", FirstLine(cib)));
   } else {
-    Take(ParseConstraints(cib.out), cib, "constraints", &details.constraints, &details);
+    Take(ParseConstraints(cib.out), cib, "constraints", details.mutable_constraints(), &problems);
   }
+  details.set_error(absl::StrJoin(problems, "; "));
   return details;
 }
 

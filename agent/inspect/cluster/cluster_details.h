@@ -2,27 +2,17 @@
 #ifndef JETTYFLEET_AGENT_INSPECT_CLUSTER_CLUSTER_DETAILS_H_
 #define JETTYFLEET_AGENT_INSPECT_CLUSTER_CLUSTER_DETAILS_H_
 
-#include <string>
-#include <vector>
 
 #include "absl/time/time.h"
 #include "proto/inspection.pb.h"
 
 namespace jettyfleet {
 
-struct ClusterDetails {
-  // Corosync and Pacemaker's tools are installed. False: nothing else is filled in, and nothing is wrong.
-  bool cluster_node = false;
-  v1::RingFact ring;
-  std::vector<v1::FailCountFact> fail_counts;
-  std::vector<v1::ConstraintFact> constraints;
-  // One line each for fail counts and constraints that could not be read: then theirs are empty and unknown. The ring
-  // has an `error` of its own.
-  std::vector<std::string> problems;
-};
-
-// Runs corosync-cfgtool, crm_mon and cibadmin side by side; each has `deadline`. Any thread.
-ClusterDetails ReadClusterDetails(absl::Duration deadline = absl::Seconds(2));
+// The ring, fail counts and constraints of an inspection; nothing where Corosync and Pacemaker's tools are not
+// installed. Its `error` names fail counts and constraints that could not be read: then they are empty and unknown. The
+// ring has an `error` of its own. Runs corosync-cfgtool, crm_mon and cibadmin side by side; each has `deadline`. Any
+// thread.
+v1::Inspection ReadClusterDetails(absl::Duration deadline = absl::Seconds(2));
 
 }  // namespace jettyfleet
 

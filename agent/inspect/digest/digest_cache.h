@@ -24,10 +24,7 @@ class DigestCache {
   // What makes a file the same file with the same content, as far as its inode tells.
   struct Key {
     uint64_t device, inode, size, mtime_ns, ctime_ns;
-    bool operator==(const Key& other) const {
-      return device == other.device && inode == other.inode && size == other.size && mtime_ns == other.mtime_ns &&
-             ctime_ns == other.ctime_ns;
-    }
+    bool operator==(const Key&) const = default;
   };
   static Key KeyOf(const struct stat& file);
 

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <vector>
 
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
@@ -39,18 +38,6 @@ struct FoundFile {
   std::string error;
   bool unread = false;  // a regular file that the cache does not know
 };
-
-struct TreeListing {
-  // In the order of names, directory by directory.
-  std::vector<FoundFile> files;
-  // Not empty: past a limit, or a directory could not be listed to its end; nothing may be concluded from `files`.
-  std::string error;
-};
-
-// Below the directory `root`, an open descriptor. No symbolic link is followed; its digest is that of its text. Left
-// out is what rollouts keep beside archives (archive_name.h), and what is gone between being listed and being looked
-// at.
-TreeListing WalkTree(int root, const TreeLimits& limits, DigestCache* cache);
 
 // A symbolic link counts by its text and is not followed, but for `root` itself; what is neither file, directory nor
 // link is named in an error of its own and not opened. A file that changes while it is read is read again, three times

@@ -9,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "agent/inspect/unit/environment_file.h"
 #include "common/file.h"
 
@@ -18,76 +19,61 @@ namespace {
 constexpr char kDpkgStatus[] = "/var/lib/dpkg/status";
 constexpr std::size_t kMaxOsRelease = 64 << 10;
 
-void ReadRelease(HostReading* reading) {
+absl::Status ReadKernel(v1::HostFact* fact) {
+  utsname names;
+  if (uname(&names) != 0) return absl::UnavailableError(absl::StrCat("uname: ", std::strerror(errno)));
+  fact->set_kernel(names.release);
+  return absl::OkStatus();
+}
+
+absl::Status ReadRelease(v1::HostFact* fact) {
   // os-release(5): the first that is there.
   absl::StatusOr<std::string> text = ReadSmallFile("/etc/os-release", kMaxOsRelease);
   if (absl::IsNotFound(text.status())) text = ReadSmallFile("/usr/lib/os-release", kMaxOsRelease);
-  if (!text.ok()) {
-    reading->problems.push_back(absl::StrCat("release: ", text.status().message()));
-    return;
-  }
-  reading->fact.set_release(PrettyNameOf(*text));
+  if (text.ok()) fact->set_release(PrettyNameOf(*text));
+  return text.status();
 }
 
-void ReadClock(HostReading* reading) {
+absl::Status ReadClock(v1::HostFact* fact) {
   timex settings = {};  // no mode: only asks
   const int state = adjtimex(&settings);
-  if (state < 0) {
-    reading->problems.push_back(absl::StrCat("clock: adjtimex: ", std::strerror(errno)));
-    return;
-  }
+  if (state < 0) return absl::UnavailableError(absl::StrCat("adjtimex: ", std::strerror(errno)));
   // What `timedatectl` calls "System clock synchronized".
   const bool kept = (settings.status & STA_UNSYNC) == 0 && state != TIME_ERROR;
-  reading->fact.set_clock_synchronized(kept ? v1::ANSWER_YES : v1::ANSWER_NO);
+  fact->set_clock_synchronized(kept ? v1::ANSWER_YES : v1::ANSWER_NO);
+  return absl::OkStatus();
 }
 
-void ReadPackages(HostReading* reading) {
+absl::StatusOr<std::vector<v1::PackageFact>> ReadPackages() {
   absl::StatusOr<std::vector<v1::PackageFact>> packages = ReadDpkgStatus(kDpkgStatus);
   if (absl::IsNotFound(packages.status())) packages = AskRpm();
-  if (!packages.ok()) {
-    reading->problems.push_back(
-        absl::IsNotFound(packages.status())
-            ? "packages: this host has neither dpkg nor rpm, and other package managers are not read"
-            : absl::StrCat("packages: ", packages.status().message()));
-    return;
-  }
-  for (v1::PackageFact& package : *packages) reading->fact.add_packages()->Swap(&package);
+  if (!absl::IsNotFound(packages.status())) return packages;
+  return absl::NotFoundError("this host has neither dpkg nor rpm, and other package managers are not read");
 }
 
-void ReadBootUnits(HostReading* reading) {
-  absl::StatusOr<std::vector<v1::EnabledFact>> units = AskBootUnits();
-  if (!units.ok()) {
-    reading->problems.push_back(absl::StrCat("units at boot: ", units.status().message()));
-    return;
-  }
-  for (v1::EnabledFact& unit : *units) reading->fact.add_enabled()->Swap(&unit);
-}
-
-void ReadSelfUpdates(HostReading* reading) {
-  const absl::StatusOr<std::vector<std::string>> found = AskWhatInstallsUpdates();
-  if (!found.ok()) {
-    reading->problems.push_back(absl::StrCat("automatic updates: ", found.status().message()));
-    return;
-  }
-  for (const std::string& timer : *found) reading->fact.add_updates_by_itself(timer);
+template <typename Item>
+absl::Status TakeAll(const absl::StatusOr<std::vector<Item>>& read, google::protobuf::RepeatedPtrField<Item>* field) {
+  if (read.ok()) field->Assign(read->begin(), read->end());
+  return read.status();
 }
 
 }  // namespace
 
-HostReading ReadHost() {
-  HostReading reading;
-  utsname names;
-  if (uname(&names) == 0) {
-    reading.fact.set_kernel(names.release);
-  } else {
-    reading.problems.push_back(absl::StrCat("kernel: uname: ", std::strerror(errno)));
-  }
-  ReadRelease(&reading);
-  ReadPackages(&reading);
-  ReadClock(&reading);
-  ReadBootUnits(&reading);
-  ReadSelfUpdates(&reading);
-  return reading;
+v1::Inspection ReadHost() {
+  v1::Inspection found;
+  v1::HostFact* const fact = found.mutable_host();
+  std::vector<std::string> problems;
+  const auto note = [&problems](absl::string_view part, const absl::Status& read) {
+    if (!read.ok()) problems.push_back(absl::StrCat(part, ": ", read.message()));
+  };
+  note("kernel", ReadKernel(fact));
+  note("release", ReadRelease(fact));
+  note("packages", TakeAll(ReadPackages(), fact->mutable_packages()));
+  note("clock", ReadClock(fact));
+  note("units at boot", TakeAll(AskBootUnits(), fact->mutable_enabled()));
+  note("automatic updates", TakeAll(AskWhatInstallsUpdates(), fact->mutable_updates_by_itself()));
+  found.set_error(absl::StrJoin(problems, "; "));
+  return found;
 }
 
 std::string PrettyNameOf(absl::string_view os_release) {

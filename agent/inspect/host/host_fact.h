@@ -14,14 +14,9 @@
 
 namespace jettyfleet {
 
-struct HostReading {
-  v1::HostFact fact;
-  // One line for each part that could not be read and is unknown; empty: all is known.
-  std::vector<std::string> problems;
-};
-
-// Reads a few files and asks systemd once, 300 ms at most. Any thread.
-HostReading ReadHost();
+// The `host` of an inspection; its `error` names each part that could not be read and is unknown. Reads a few files and
+// asks systemd once, 300 ms at most. Any thread.
+v1::Inspection ReadHost();
 
 // PRETTY_NAME of os-release(5), unquoted; "Linux", which the manual gives as its default, where it is not set.
 std::string PrettyNameOf(absl::string_view os_release);
@@ -47,30 +42,24 @@ std::vector<v1::PackageFact> ParseRpmPackages(absl::string_view lines);
 
 // What of the cluster systemd starts at boot.
 
-// The units with their unit file's state; one that has no unit file on this host is left out. Blocks; fails as SystemBus
-// does, as a whole.
-absl::StatusOr<std::vector<v1::EnabledFact>> AskUnitFiles(const std::vector<std::string>& units,
-                                                          const OpenBus& open = sd_bus_open_system);
-
-// pacemaker, corosync and pcsd.
+// pacemaker, corosync and pcsd with their unit file's state; one that has no unit file on this host is left out.
+// Blocks; fails as SystemBus does, as a whole.
 absl::StatusOr<std::vector<v1::EnabledFact>> AskBootUnits(const OpenBus& open = sd_bus_open_system);
 
 // What installs updates on a host by itself, and so without regard to its cluster.
 
 struct UpdateSettings {
-  std::vector<v1::EnabledFact> units;  // of those that UpdateUnits names
+  std::vector<v1::EnabledFact> units;  // of apt's and dnf's
   std::string apt_enable;              // what apt has for APT::Periodic::Enable; empty: nothing, which is on
   std::string apt_periodic;            // and for APT::Periodic::Unattended-Upgrade; empty: nothing
   std::string dnf_automatic;           // the text of dnf-automatic's configuration
 };
 
-std::vector<std::string> UpdateUnits();
-
 // Pure: the enabled timers that install, and do not only download or tell. apt's runs everywhere and installs where
 // unattended-upgrades is there and switched on; dnf-automatic.timer does as its configuration says.
 std::vector<std::string> WhatInstallsUpdates(const UpdateSettings& settings);
 
-// Asks systemd, apt and dnf's configuration. Blocks; fails as AskUnitFiles does.
+// Asks systemd, apt and dnf's configuration. Blocks; fails as AskBootUnits does.
 absl::StatusOr<std::vector<std::string>> AskWhatInstallsUpdates();
 
 }  // namespace jettyfleet

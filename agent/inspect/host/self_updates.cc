@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "agent/inspect/host/host_fact.h"
+#include "agent/inspect/unit/system_bus.h"
 #include "common/file.h"
 #include "common/run_command.h"
 
@@ -47,11 +48,8 @@ std::optional<std::string> AptSetting(const char* name) {
   return asked.out;
 }
 
-constexpr char kProperties[] = "org.freedesktop.DBus.Properties";
 constexpr char kUnitInterface[] = "org.freedesktop.systemd1.Unit";
 constexpr const char* kUnits[] = {"corosync.service", "pacemaker.service", "pcsd.service"};
-
-}  // namespace
 
 std::vector<std::string> UpdateUnits() {
   std::vector<std::string> units = {kAptTimer, kUnattended};
@@ -59,6 +57,32 @@ std::vector<std::string> UpdateUnits() {
   units.insert(units.end(), std::begin(kDnfTimers), std::end(kDnfTimers));
   return units;
 }
+
+absl::StatusOr<std::vector<v1::EnabledFact>> AskUnitFiles(const std::vector<std::string>& units, const OpenBus& open) {
+  SystemBus bus(open);
+  std::vector<v1::EnabledFact> facts;
+  for (const std::string& unit : units) {
+    std::string state;
+    const absl::Status status = bus.Call(
+        UnitObjectPath(unit), kPropertiesInterface, "Get",
+        [](sd_bus_message* call) { return sd_bus_message_append(call, "ss", kUnitInterface, "UnitFileState"); },
+        [&state](sd_bus_message* answer) {
+          const char* text = nullptr;
+          const int read = sd_bus_message_read(answer, "v", "s", &text);
+          if (read >= 0) state = text;
+          return read;
+        });
+    if (!status.ok()) return status;
+    if (state.empty()) continue;
+    v1::EnabledFact fact;
+    fact.set_unit(unit);
+    fact.set_unit_file_state(state);
+    facts.push_back(fact);
+  }
+  return facts;
+}
+
+}  // namespace
 
 std::vector<std::string> WhatInstallsUpdates(const UpdateSettings& settings) {
   const auto has = [&settings](absl::string_view unit, bool enabled) {
@@ -80,7 +104,7 @@ std::vector<std::string> WhatInstallsUpdates(const UpdateSettings& settings) {
 }
 
 absl::StatusOr<std::vector<std::string>> AskWhatInstallsUpdates() {
-  absl::StatusOr<std::vector<v1::EnabledFact>> units = AskUnitFiles(UpdateUnits());
+  absl::StatusOr<std::vector<v1::EnabledFact>> units = AskUnitFiles(UpdateUnits(), sd_bus_open_system);
   if (!units.ok()) return units.status();
   UpdateSettings settings;
   settings.units = *std::move(units);
@@ -98,30 +122,6 @@ absl::StatusOr<std::vector<std::string>> AskWhatInstallsUpdates() {
 
 absl::StatusOr<std::vector<v1::EnabledFact>> AskBootUnits(const OpenBus& open) {
   return AskUnitFiles({std::begin(kUnits), std::end(kUnits)}, open);
-}
-
-absl::StatusOr<std::vector<v1::EnabledFact>> AskUnitFiles(const std::vector<std::string>& units, const OpenBus& open) {
-  SystemBus bus(open);
-  std::vector<v1::EnabledFact> facts;
-  for (const std::string& unit : units) {
-    std::string state;
-    const absl::Status status = bus.Call(
-        UnitObjectPath(unit), kProperties, "Get",
-        [](sd_bus_message* call) { return sd_bus_message_append(call, "ss", kUnitInterface, "UnitFileState"); },
-        [&state](sd_bus_message* answer) {
-          const char* text = nullptr;
-          const int read = sd_bus_message_read(answer, "v", "s", &text);
-          if (read >= 0) state = text;
-          return read;
-        });
-    if (!status.ok()) return status;
-    if (state.empty()) continue;
-    v1::EnabledFact fact;
-    fact.set_unit(unit);
-    fact.set_unit_file_state(state);
-    facts.push_back(fact);
-  }
-  return facts;
 }
 
 }  // namespace jettyfleet

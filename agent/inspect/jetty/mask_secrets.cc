@@ -11,6 +11,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 
 namespace jettyfleet {
@@ -205,9 +206,7 @@ std::string MaskLines(absl::string_view text, std::string (*mask_line)(absl::str
     secret_goes_on = absl::EndsWith(absl::StripTrailingAsciiWhitespace(line), "\\") && masked != line;
     lines.push_back(std::move(masked));
   }
-  std::string whole;
-  for (std::size_t i = 0; i < lines.size(); ++i) absl::StrAppend(&whole, i > 0 ? "\n" : "", lines[i]);
-  return whole;
+  return absl::StrJoin(lines, "\n");
 }
 
 // Everything between the lines BEGIN and END of a private key; to the end of the text where the key is cut short.

@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/mask_secrets.h"
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -10,10 +8,13 @@
 #include <cstring>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/text.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -77,44 +78,15 @@ std::string Read(int fd, std::size_t limit, std::string* text, bool* more) {
   return "";
 }
 
-// The length of the UTF-8 sequence that begins here, 0 where none does.
-std::size_t SequenceLength(absl::string_view text) {
-  const unsigned char first = static_cast<unsigned char>(text[0]);
-  const std::size_t length = first < 0x80                    ? 1
-                             : first >= 0xc2 && first < 0xe0 ? 2
-                             : (first & 0xf0) == 0xe0        ? 3
-                             : first >= 0xf0 && first < 0xf5 ? 4
-                                                             : 0;
-  if (length == 0 || length > text.size()) return 0;
-  for (std::size_t i = 1; i < length; ++i) {
-    if ((static_cast<unsigned char>(text[i]) & 0xc0) != 0x80) return 0;
-  }
-  const unsigned char second = length > 1 ? static_cast<unsigned char>(text[1]) : 0;
-  // Longer than needed, a surrogate, or beyond the last character.
-  if ((first == 0xe0 && second < 0xa0) || (first == 0xed && second >= 0xa0) || (first == 0xf0 && second < 0x90) ||
-      (first == 0xf4 && second >= 0x90)) {
-    return 0;
-  }
-  return length;
-}
-
 std::string ValidText(absl::string_view text) {
   std::string valid;
   while (!text.empty()) {
-    const std::size_t length = SequenceLength(text);
-    const unsigned char first = static_cast<unsigned char>(text[0]);
-    const bool control = (first < 0x20 && first != '\n' && first != '\t') || first == 0x7f;
+    if (absl::StartsWith(text, "\r\n")) text.remove_prefix(1);
+    const auto [character, length] = FirstUtf8Character(text);
     // C1 controls steer terminals as well.
-    const bool c1 = first == 0xc2 && length == 2 && static_cast<unsigned char>(text[1]) < 0xa0;
-    if (first == '\r' && text.substr(0, 2) == "\r\n") {
-      text.remove_prefix(1);
-      continue;
-    }
-    if (length == 0 || control || c1) {
-      valid.push_back('?');
-    } else {
-      valid.append(text.data(), length);
-    }
+    const bool control =
+        (character < 0x20 && character != '\n' && character != '\t') || (character >= 0x7f && character < 0xa0);
+    absl::StrAppend(&valid, length == 0 || control ? "?" : text.substr(0, length));
     text.remove_prefix(length == 0 ? 1 : length);
   }
   return valid;

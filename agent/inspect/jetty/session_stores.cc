@@ -176,12 +176,7 @@ class Judge {
     if (result_.stores.size() < kMaxStores) result_.stores.push_back(std::move(address));
   }
 
-  void AddUnknown(const std::string& kind, absl::string_view why) {
-    StoreAddress address;
-    address.kind = kind;
-    address.error = std::string(why);
-    Add(std::move(address));
-  }
+  void AddUnknown(const std::string& kind, const char* why) { Add({.kind = kind, .error = why}); }
 
   // True: the URL is one of this kind of store.
   bool AddUrl(absl::string_view url, const std::string& kind) {
@@ -229,10 +224,7 @@ class Judge {
     if (directory.front() != '/') directory = absl::StrCat(evidence_.working_directory, "/", directory);
     while (directory.size() > 1 && directory.back() == '/') directory.pop_back();
     result_.directory = directory;
-    StoreAddress address;
-    address.kind = "file";
-    address.directory = std::move(directory);
-    Add(std::move(address));
+    Add({.kind = "file", .directory = std::move(directory)});
   }
 
   // The one that the store is told to take, or the only one there is.

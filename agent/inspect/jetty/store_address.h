@@ -53,10 +53,6 @@ inline constexpr absl::Duration kStoreDeadline = absl::Milliseconds(800);
 std::vector<v1::StoreFact> ReachStores(const std::vector<StoreAddress>& addresses,
                                        absl::Duration deadline = kStoreDeadline);
 
-// TLS where the address says so, then PING where it is Redis, over a connected non-blocking socket, which stays the
-// caller's. Empty: it answered. Otherwise one line that says what it did instead. Any thread.
-std::string TalkToStore(int socket, const StoreAddress& address, absl::Time until);
-
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_AGENT_INSPECT_JETTY_STORE_ADDRESS_H_

@@ -1,9 +1,9 @@
-#include "agent/inspect/jetty/store_address.h"
-
 #include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -11,21 +11,153 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <condition_variable>
+#include <chrono>
+#include <cstdint>
 #include <cstring>
 #include <functional>
+#include <future>
+#include <map>
 #include <memory>
-#include <mutex>
 #include <system_error>
 #include <thread>
 #include <utility>
 
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "agent/inspect/jetty/store_address.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
 namespace {
+
+constexpr absl::string_view kPing = "PING\r\n";
+constexpr std::size_t kMaxAnswer = 512;
+constexpr char kSilent[] = "is connected, but does not answer";
+
+// False: the time is over.
+bool Wait(int socket, short events, absl::Time until) {
+  for (;;) {
+    pollfd wait = {socket, events, 0};
+    const int64_t left = absl::ToInt64Milliseconds(until - absl::Now());
+    if (left < 0) return false;
+    const int ready = poll(&wait, 1, static_cast<int>(left + 1));
+    if (ready > 0) return true;
+    if (ready == 0 || errno != EINTR) return false;
+  }
+}
+
+// One connection's bytes, with TLS or without.
+class Stream {
+ public:
+  Stream(int socket, absl::Time until) : socket_(socket), until_(until) {}
+
+  // Empty, or what is wrong.
+  std::string StartTls(const std::string& host) {
+    context_.reset(SSL_CTX_new(TLS_client_method()));
+    if (context_ != nullptr) tls_.reset(SSL_new(context_.get()));
+    if (tls_ == nullptr || SSL_set_fd(tls_.get(), socket_) != 1) return "OpenSSL has no memory";
+    // Jetty's trust store is Java's, so that only it can judge the certificate.
+    SSL_set_verify(tls_.get(), SSL_VERIFY_NONE, nullptr);
+    // Refused for an address, which needs none.
+    if (SSL_set_tlsext_host_name(tls_.get(), host.c_str()) != 1) ERR_clear_error();
+    for (;;) {
+      const int result = SSL_connect(tls_.get());
+      if (result == 1) return "";
+      if (std::string error = Retry(result); !error.empty()) return absl::StrCat("TLS: ", error);
+    }
+  }
+
+  // Bytes, or 0 and `*error`.
+  std::size_t Read(char* buffer, std::size_t size, std::string* error) {
+    for (;;) {
+      ERR_clear_error();
+      const auto got =
+          tls_ != nullptr ? SSL_read(tls_.get(), buffer, static_cast<int>(size)) : recv(socket_, buffer, size, 0);
+      if (got > 0) return static_cast<std::size_t>(got);
+      *error = tls_ != nullptr ? Retry(static_cast<int>(got)) : RetrySocket(got, POLLIN);
+      if (!error->empty()) return 0;
+    }
+  }
+
+  std::string Write(absl::string_view text) {
+    while (!text.empty()) {
+      ERR_clear_error();
+      const auto put = tls_ != nullptr ? SSL_write(tls_.get(), text.data(), static_cast<int>(text.size()))
+                                       : send(socket_, text.data(), text.size(), MSG_NOSIGNAL);
+      if (put > 0) {
+        text.remove_prefix(static_cast<std::size_t>(put));
+        continue;
+      }
+      std::string error = tls_ != nullptr ? Retry(static_cast<int>(put)) : RetrySocket(put, POLLOUT);
+      if (!error.empty()) return error;
+    }
+    return "";
+  }
+
+ private:
+  struct Free {
+    void operator()(SSL_CTX* context) const { SSL_CTX_free(context); }
+    void operator()(SSL* tls) const { SSL_free(tls); }
+  };
+
+  // Empty: try again.
+  std::string Retry(int result) {
+    const int error = SSL_get_error(tls_.get(), result);
+    if (error == SSL_ERROR_WANT_READ) return Wait(socket_, POLLIN, until_) ? "" : kSilent;
+    if (error == SSL_ERROR_WANT_WRITE) return Wait(socket_, POLLOUT, until_) ? "" : kSilent;
+    const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
+    return reason != nullptr ? reason : "the connection was closed";
+  }
+
+  std::string RetrySocket(ssize_t result, short events) const {
+    if (result == 0) return "closed the connection without an answer";
+    if (errno == EINTR) return "";
+    if (errno != EAGAIN) return std::strerror(errno);
+    return Wait(socket_, events, until_) ? "" : kSilent;
+  }
+
+  const int socket_;
+  const absl::Time until_;
+  std::unique_ptr<SSL_CTX, Free> context_;
+  std::unique_ptr<SSL, Free> tls_;
+};
+
+// The text comes from outside.
+std::string Shown(absl::string_view text) {
+  std::string shown(text.substr(0, std::min<std::size_t>(text.size(), 80)));
+  for (char& c : shown) {
+    if (!absl::ascii_isprint(c)) c = '?';
+  }
+  return shown;
+}
+
+std::string Ping(Stream* stream) {
+  if (std::string error = stream->Write(kPing); !error.empty()) return error;
+  std::string answer;
+  while (answer.find('\n') == std::string::npos && answer.size() < kMaxAnswer) {
+    char buffer[kMaxAnswer];
+    std::string error;
+    const std::size_t got = stream->Read(buffer, sizeof buffer, &error);
+    if (got == 0) return error;
+    answer.append(buffer, got);
+  }
+  const absl::string_view line = absl::StripAsciiWhitespace(absl::string_view(answer).substr(0, answer.find('\n')));
+  if (line == "+PONG" || absl::StartsWith(line, "-NOAUTH") || absl::StartsWith(line, "-NOPERM")) return "";
+  return absl::StrCat("answered PING with \"", Shown(line), "\"");
+}
+
+// TLS where the address says so, then PING where it is Redis, over a connected non-blocking socket, which stays the
+// caller's. Empty: it answered. Otherwise one line that says what it did instead. Any thread.
+std::string TalkToStore(int socket, const StoreAddress& address, absl::Time until) {
+  Stream stream(socket, until);
+  if (address.tls) {
+    if (std::string error = stream.StartTls(address.host); !error.empty()) return error;
+  }
+  return address.kind == "redis" ? Ping(&stream) : "";
+}
 
 constexpr std::size_t kMaxAddresses = 16;
 
@@ -136,14 +268,6 @@ v1::StoreFact AskDirectory(const StoreAddress& address, v1::StoreFact fact) {
   return fact;
 }
 
-// What the threads answer into. It outlives whoever waits, for the sake of threads that come too late.
-struct Answers {
-  std::mutex mutex;
-  std::condition_variable arrived;
-  std::vector<v1::StoreFact> facts;
-  std::size_t missing = 0;
-};
-
 // On a thread of its own that nobody waits for. False: the system has none left.
 bool Start(std::function<void()> run) {
   try {
@@ -164,44 +288,32 @@ bool Start(std::function<void()> run) {
 }  // namespace
 
 std::vector<v1::StoreFact> ReachStores(const std::vector<StoreAddress>& addresses, absl::Duration deadline) {
-  const auto answers = std::make_shared<Answers>();
   // A little earlier than all is given up, so that a connection that does not come says so itself.
   const absl::Time until = absl::Now() + deadline * 0.95;
+  std::vector<v1::StoreFact> facts;
+  std::map<std::size_t, std::future<v1::StoreFact>> answers;  // by their place among the facts
   for (const StoreAddress& address : addresses) {
-    v1::StoreFact fact;
+    v1::StoreFact& fact = facts.emplace_back();
     fact.set_address(StoreAddressText(address));
     fact.set_kind(address.kind);
     fact.set_error(address.error);
-    answers->facts.push_back(fact);
-  }
-  for (std::size_t i = 0; i < addresses.size(); ++i) {
-    const StoreAddress& address = addresses[i];
-    if (!address.error.empty() || answers->facts[i].address().empty()) continue;
-    const v1::StoreFact fact = answers->facts[i];
-    {
-      const std::lock_guard<std::mutex> lock(answers->mutex);
-      ++answers->missing;
-      answers->facts[i].set_reachable(v1::ANSWER_NO);
-      answers->facts[i].set_error("does not answer");
+    if (!address.error.empty() || fact.address().empty()) continue;
+    // The task outlives whoever waits, for the sake of a thread that comes too late.
+    const auto ask = std::make_shared<std::packaged_task<v1::StoreFact()>>([address, fact, until] {
+      return address.directory.empty() ? AskServer(address, fact, until) : AskDirectory(address, fact);
+    });
+    std::future<v1::StoreFact> answer = ask->get_future();
+    if (Start([ask] { (*ask)(); })) {
+      answers[facts.size() - 1] = std::move(answer);
+    } else {
+      fact.set_error("no thread could be started to ask it");
     }
-    if (Start([answers, address, fact, until, i] {
-          v1::StoreFact answer =
-              address.directory.empty() ? AskServer(address, fact, until) : AskDirectory(address, fact);
-          const std::lock_guard<std::mutex> lock(answers->mutex);
-          answers->facts[i] = std::move(answer);
-          --answers->missing;
-          answers->arrived.notify_all();
-        })) {
-      continue;
-    }
-    const std::lock_guard<std::mutex> lock(answers->mutex);
-    --answers->missing;
-    answers->facts[i].set_reachable(v1::ANSWER_UNSPECIFIED);
-    answers->facts[i].set_error("no thread could be started to ask it");
   }
-  std::unique_lock<std::mutex> lock(answers->mutex);
-  answers->arrived.wait_for(lock, absl::ToChronoMilliseconds(deadline), [&] { return answers->missing == 0; });
-  return answers->facts;
+  const auto end = std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(deadline);
+  for (auto& [i, answer] : answers) {
+    facts[i] = answer.wait_until(end) == std::future_status::ready ? answer.get() : Failed(facts[i], "does not answer");
+  }
+  return facts;
 }
 
 }  // namespace jettyfleet

@@ -77,6 +77,8 @@ int AppendService(sd_bus_message* call, const std::string& marker, const std::ve
 
 int SkipAnswer(sd_bus_message*) { return 0; }
 
+std::string SweepTimerUnit(const std::string& marker) { return absl::StrCat(marker, ".timer"); }
+
 }  // namespace
 
 bool IsMarkerName(const std::string& name) {
@@ -134,8 +136,6 @@ absl::Status MarkerStore::Remove(const std::string& marker) const { return Remov
 std::string MarkerStore::PathOf(const std::string& marker) const {
   return absl::StrCat(directory_, "/", marker, kSuffix);
 }
-
-std::string SweepTimerUnit(const std::string& marker) { return absl::StrCat(marker, ".timer"); }
 
 absl::Status ArmSweepTimer(const OpenBus& open, const std::string& marker, absl::Time ends_at, absl::Duration life,
                            const std::vector<std::string>& command) {

@@ -87,9 +87,6 @@ class MarkerStore {
 
 // The end of a marker that outlives the agent: a transient systemd timer that sweeps.
 
-// The marker's name and ".timer".
-std::string SweepTimerUnit(const std::string& marker);
-
 // Runs `command` (argv, an absolute program) at `ends_at` by the wall clock or `life` from now, whichever comes first:
 // the one survives a reload of systemd, the other a clock that is set back. Not OK: there is no timer.
 absl::Status ArmSweepTimer(const OpenBus& open, const std::string& marker, absl::Time ends_at, absl::Duration life,

@@ -1,11 +1,12 @@
-#include "agent/inspect/unit/unit_reader.h"
-
+#include <algorithm>
+#include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <limits>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/unit/unit_reader.h"
 
 namespace jettyfleet {
 namespace {
@@ -95,11 +96,16 @@ int ReadSingle(sd_bus_message* message, char type, Items* items) {
   return result;
 }
 
-int ReadVariant(sd_bus_message* message, const std::string& name, BusProperties* properties) {
+int ReadVariant(sd_bus_message* message, const std::string& name, BusTypes only, BusProperties* properties) {
   const char* contents = nullptr;
   int result = sd_bus_message_peek_type(message, nullptr, &contents);
   if (result < 0) return result;
   const std::string type = contents == nullptr ? "" : contents;
+  if (!only.empty()) {
+    const auto wanted = std::find_if(only.begin(), only.end(), [&name](const auto& one) { return one.first == name; });
+    if (wanted == only.end()) return sd_bus_message_skip(message, "v");
+    if (wanted->second != type) return -ENXIO;
+  }
   const bool single = type == "s" || type == "b" || type == "u" || type == "i" || type == "t";
   if (!single && type != "as" && type != kFileList && type != kCommandList) return sd_bus_message_skip(message, "v");
   if ((result = sd_bus_message_enter_container(message, 'v', type.c_str())) < 0) return result;
@@ -126,13 +132,13 @@ const std::vector<std::string>& BusProperties::All(const std::string& name) cons
   return found == values.end() ? *kNone : found->second;
 }
 
-int ReadBusProperties(sd_bus_message* message, BusProperties* properties) {
+int ReadBusProperties(sd_bus_message* message, BusProperties* properties, BusTypes only) {
   int result = sd_bus_message_enter_container(message, 'a', "{sv}");
   if (result < 0) return result;
   while ((result = sd_bus_message_enter_container(message, 'e', "sv")) > 0) {
     const char* name = nullptr;
     if ((result = sd_bus_message_read(message, "s", &name)) < 0) return result;
-    if ((result = ReadVariant(message, name, properties)) < 0) return result;
+    if ((result = ReadVariant(message, name, only, properties)) < 0) return result;
     if ((result = sd_bus_message_exit_container(message)) < 0) return result;
   }
   return result < 0 ? result : sd_bus_message_exit_container(message);

@@ -9,12 +9,6 @@
 #include "common/clock.h"
 
 namespace jettyfleet {
-namespace {
-
-constexpr char kSystemd[] = "org.freedesktop.systemd1";
-constexpr char kUnitPrefix[] = "/org/freedesktop/systemd1/unit";
-
-}  // namespace
 
 SystemBus::SystemBus(const OpenBus& open, absl::Duration timeout) : timeout_(timeout), opened_(open(&bus_)) {}
 
@@ -48,7 +42,7 @@ absl::Status SystemBus::Call(const std::string& path, const char* interface, con
   sd_bus_message* call = nullptr;
   sd_bus_message* answer = nullptr;
   sd_bus_error error = SD_BUS_ERROR_NULL;
-  int result = sd_bus_message_new_method_call(bus_, &call, kSystemd, path.c_str(), interface, member);
+  int result = sd_bus_message_new_method_call(bus_, &call, kSystemdName, path.c_str(), interface, member);
   if (result >= 0) result = fill(call);
   absl::Status status;
   if (result >= 0) {
@@ -71,7 +65,7 @@ absl::Status SystemBus::Call(const std::string& path, const char* interface, con
 
 std::string UnitObjectPath(const std::string& unit) {
   char* path = nullptr;
-  if (sd_bus_path_encode(kUnitPrefix, unit.c_str(), &path) < 0) return kUnitPrefix;
+  if (sd_bus_path_encode(kUnitPathPrefix, unit.c_str(), &path) < 0) return kUnitPathPrefix;
   std::string copy = path;
   free(path);
   return copy;

@@ -44,6 +44,9 @@ class SystemBus {
 // The object of a unit (with its suffix).
 std::string UnitObjectPath(const std::string& unit);
 
+inline constexpr char kSystemdName[] = "org.freedesktop.systemd1";
+inline constexpr char kPropertiesInterface[] = "org.freedesktop.DBus.Properties";
+inline constexpr char kUnitPathPrefix[] = "/org/freedesktop/systemd1/unit";
 inline constexpr char kSystemdManagerPath[] = "/org/freedesktop/systemd1";
 inline constexpr char kSystemdManager[] = "org.freedesktop.systemd1.Manager";
 

@@ -1,7 +1,6 @@
 #include "agent/inspect/unit/unit_reader.h"
 
 #include <glob.h>
-#include <openssl/evp.h>
 
 #include <cstddef>
 #include <vector>
@@ -13,11 +12,11 @@
 #include "absl/strings/strip.h"
 #include "agent/inspect/unit/environment_file.h"
 #include "common/file.h"
+#include "common/sha256.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr char kProperties[] = "org.freedesktop.DBus.Properties";
 constexpr std::size_t kLimitBytes = 1 << 20;
 constexpr int kMostFiles = 100;
 constexpr int kCommentsEndWithTheirLine = 254;  // of systemd
@@ -27,13 +26,9 @@ void SetContent(const absl::StatusOr<std::string>& content, v1::FileFact* file) 
     file->set_error(std::string(content.status().message()));
     return;
   }
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  if (EVP_Digest(content->data(), content->size(), digest, &size, EVP_sha256(), nullptr) != 1) {
-    file->set_error(absl::StrCat(file->path(), ": SHA-256 cannot be computed"));
-    return;
-  }
-  file->set_sha256(digest, size);
+  Sha256 digest;
+  digest.Add(*content);
+  file->set_sha256(digest.Finish());
   file->set_size(content->size());
 }
 
@@ -55,7 +50,7 @@ std::vector<std::string> Expand(const std::string& path) {
 int SystemdVersion(SystemBus* bus) {
   BusProperties manager;
   const absl::Status asked = bus->Call(
-      kSystemdManagerPath, kProperties, "GetAll",
+      kSystemdManagerPath, kPropertiesInterface, "GetAll",
       [](sd_bus_message* call) { return sd_bus_message_append(call, "s", kSystemdManager); },
       [&manager](sd_bus_message* answer) { return ReadBusProperties(answer, &manager); });
   const std::string text = asked.ok() ? manager.One("Version") : "";
@@ -90,7 +85,7 @@ UnitState ReadUnitOn(const OpenBus& open, const std::string& unit) {
   // An empty interface asks for the properties of all: unit's and service's in one answer. systemd loads the unit for
   // it where it is not loaded.
   const absl::Status asked = bus.Call(
-      UnitObjectPath(state.unit), kProperties, "GetAll",
+      UnitObjectPath(state.unit), kPropertiesInterface, "GetAll",
       [](sd_bus_message* call) { return sd_bus_message_append(call, "s", ""); },
       [&properties](sd_bus_message* answer) { return ReadBusProperties(answer, &properties); });
   if (!asked.ok()) {

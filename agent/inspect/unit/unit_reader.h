@@ -6,8 +6,11 @@
 
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
+#include "absl/types/span.h"
 #include "agent/inspect/unit/system_bus.h"
 #include "agent/inspect/unit/unit_state.h"
 
@@ -41,9 +44,12 @@ struct BusProperties {
   const std::vector<std::string>& All(const std::string& name) const;
 };
 
-// Reads an a{sv} (GetAll's answer) at the message's read position. Properties of other types are skipped. Negative
-// errno: malformed.
-int ReadBusProperties(sd_bus_message* message, BusProperties* properties);
+// Names of properties, each with its D-Bus signature.
+using BusTypes = absl::Span<const std::pair<absl::string_view, absl::string_view>>;
+
+// Reads an a{sv} (GetAll's answer) at the message's read position. Properties of other types are skipped. Where `only`
+// names any, all others are skipped, and one that has another signature is malformed. Negative errno: malformed.
+int ReadBusProperties(sd_bus_message* message, BusProperties* properties, BusTypes only = {});
 
 // Fills in all but `unit`, the digests of `facts` (their paths are set), and environment files. Secrets among
 // the settings are masked: in Environment by their names, in commands as far as an argument NAME=VALUE tells.

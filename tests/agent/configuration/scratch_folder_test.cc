@@ -1,4 +1,3 @@
-#include "agent/configuration/scratch_folder.h"
 
 #include <gtest/gtest.h>
 
@@ -6,6 +5,7 @@
 #include <filesystem>
 #include <string>
 
+#include "agent/configuration/preview.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
