@@ -52,51 +52,22 @@ void ClusterObserver::ScheduleNext() {
       interval_, [this] { ReadCluster(nullptr); }, interval_ / 12);
 }
 
-void ClusterObserver::ReadCluster(std::function<void()> done) {
-  Request(&cluster_turn_, std::move(done), &ClusterObserver::BeginCluster);
-}
+void ClusterObserver::OnClusterChanged() { ReadSoon(&cluster_soon_, &cluster_readings_); }
 
-void ClusterObserver::ReadCib(std::function<void()> done) {
-  Request(&cib_turn_, std::move(done), &ClusterObserver::BeginCib);
-}
+void ClusterObserver::OnCibChanged() { ReadSoon(&cib_soon_, &cib_readings_); }
 
-void ClusterObserver::OnClusterChanged() { ReadSoon(&cluster_soon_, &ClusterObserver::ReadCluster); }
-
-void ClusterObserver::OnCibChanged() { ReadSoon(&cib_soon_, &ClusterObserver::ReadCib); }
-
-void ClusterObserver::ReadSoon(std::unique_ptr<Timer>* soon, void (ClusterObserver::*read)(std::function<void()>)) {
+void ClusterObserver::ReadSoon(std::unique_ptr<Timer>* soon, Readings* readings) {
   const bool is_dc = cluster_.dc().empty() || cluster_.dc() == node_;
-  if (is_dc) return (this->*read)(nullptr);
+  if (is_dc) return readings->Request(nullptr);
   if (*soon != nullptr) return;
   const absl::Duration wait = std::clamp(kShare * cluster_took_, kSoon, kLatest);
   *soon = loop_.After(
       wait,
-      [this, soon, read] {
+      [soon, readings] {
         soon->reset();
-        (this->*read)(nullptr);
+        readings->Request(nullptr);
       },
       wait / 10);
-}
-
-void ClusterObserver::Request(Turn* turn, std::function<void()> done, void (ClusterObserver::*begin)()) {
-  turn->waiting.push_back(std::move(done));
-  if (turn->under_way) return;
-  turn->under_way = true;
-  turn->served.swap(turn->waiting);
-  (this->*begin)();
-}
-
-void ClusterObserver::Finish(Turn* turn, void (ClusterObserver::*begin)()) {
-  std::vector<std::function<void()>> served;
-  served.swap(turn->served);
-  turn->under_way = false;
-  for (const std::function<void()>& done : served) {
-    if (done != nullptr) done();
-  }
-  if (turn->under_way || turn->waiting.empty()) return;
-  turn->under_way = true;
-  turn->served.swap(turn->waiting);
-  (this->*begin)();
 }
 
 void ClusterObserver::BeginCluster() {
@@ -172,7 +143,7 @@ void ClusterObserver::EndCluster() {
   *change.mutable_cluster() = cluster_;
   on_change_(std::move(change));
   ScheduleNext();
-  Finish(&cluster_turn_, &ClusterObserver::BeginCluster);
+  cluster_readings_.End();
 }
 
 void ClusterObserver::BeginCib() {
@@ -197,7 +168,7 @@ void ClusterObserver::BeginCib() {
     v1::HostChange change;
     *change.mutable_cib() = cib_;
     on_change_(std::move(change));
-    Finish(&cib_turn_, &ClusterObserver::BeginCib);
+    cib_readings_.End();
   });
 }
 

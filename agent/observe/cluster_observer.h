@@ -5,9 +5,10 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "agent/loop.h"
+#include "agent/observe/after_all.h"
 #include "agent/process.h"
 #include "proto/observation.pb.h"
 
@@ -30,8 +31,8 @@ class ClusterObserver {
 
   // Reads now; `done` after the facts have been passed on. A request that comes while a reading is under way waits for
   // the next one, which begins after it was asked for.
-  void ReadCluster(std::function<void()> done);
-  void ReadCib(std::function<void()> done);
+  void ReadCluster(std::function<void()> done) { cluster_readings_.Request(std::move(done)); }
+  void ReadCib(std::function<void()> done) { cib_readings_.Request(std::move(done)); }
 
   // Something has changed there. Every node notices, and the DC's agent is the one that is believed: it reads at once, and
   // the others within a second, together with what follows.
@@ -42,15 +43,6 @@ class ClusterObserver {
   const v1::CibFact& cib() const { return cib_; }
 
  private:
-  // Readings of one kind, one at a time. An empty function waits for nothing.
-  struct Turn {
-    bool under_way = false;
-    std::vector<std::function<void()>> waiting;
-    std::vector<std::function<void()>> served;
-  };
-
-  void Request(Turn* turn, std::function<void()> done, void (ClusterObserver::*begin)());
-  void Finish(Turn* turn, void (ClusterObserver::*begin)());
   void BeginCluster();
   void TakeCrmMon(CommandResult result);
   void AskQuorum();
@@ -60,7 +52,7 @@ class ClusterObserver {
   void EndCluster();
   void BeginCib();
   void ScheduleNext();
-  void ReadSoon(std::unique_ptr<Timer>* soon, void (ClusterObserver::*read)(std::function<void()>));
+  void ReadSoon(std::unique_ptr<Timer>* soon, Readings* readings);
 
   Loop& loop_;
   ProcessRunner& processes_;
@@ -71,8 +63,8 @@ class ClusterObserver {
   std::unique_ptr<Timer> next_;
   std::unique_ptr<Timer> cluster_soon_;
   std::unique_ptr<Timer> cib_soon_;
-  Turn cluster_turn_;
-  Turn cib_turn_;
+  Readings cluster_readings_{[this] { BeginCluster(); }};
+  Readings cib_readings_{[this] { BeginCib(); }};
   v1::ClusterFact reading_;
   absl::Time cluster_began_ = absl::InfinitePast();
   absl::Duration cluster_took_;  // the last look

@@ -79,13 +79,10 @@ void LbObserver::SetWatched(std::vector<v1::WatchedServer> servers) {
 
 void LbObserver::Read(std::function<void()> done) {
   if (watched_.empty()) return done();
-  waiting_.push_back(std::move(done));
-  if (!under_way_) Begin();
+  readings_.Request(std::move(done));
 }
 
 void LbObserver::Begin() {
-  under_way_ = true;
-  served_.swap(waiting_);
   socket_.Ask("show info", kAnswerTimeout, [this](absl::StatusOr<std::string> text) { TakeInfo(std::move(text)); });
 }
 
@@ -154,19 +151,15 @@ void LbObserver::End(const std::string& error, const std::vector<v1::LbServerFac
     *fact.mutable_observed_at() = ToProto(absl::Now());
     bool known = false;
     for (const v1::LbServerFact& earlier : servers_) known |= SameFact(earlier, fact);
-    if (!known || !served_.empty()) *change.add_lb_servers() = fact;
+    if (!known || readings_.is_requested()) *change.add_lb_servers() = fact;
   }
   // What HAProxy does not say is unknown, and not gone.
   if (error.empty()) AddGone(now, &change);
   for (const v1::LbServerFact& fact : change.lb_servers()) passed_on_.emplace(fact.backend(), fact.server());
   servers_ = std::move(now);
   if (change.lb_servers_size() + change.lb_servers_gone_size() > 0) on_change_(std::move(change));
-  under_way_ = false;
-  std::vector<std::function<void()>> served;
-  served.swap(served_);
-  for (const std::function<void()>& done : served) done();
+  readings_.End();
   ScheduleNext();
-  if (!under_way_ && !waiting_.empty()) Begin();
 }
 
 void LbObserver::AddGone(const std::vector<v1::LbServerFact>& now, v1::HostChange* change) {
@@ -208,11 +201,7 @@ void LbObserver::AddUnmapped(const std::vector<v1::LbServerFact>& found, std::ve
 void LbObserver::ScheduleNext() {
   if (watched_.empty()) return;
   next_ = loop_.After(
-      interval_,
-      [this] {
-        if (!under_way_) Begin();
-      },
-      interval_ / 10);
+      interval_, [this] { readings_.Begin(); }, interval_ / 10);
 }
 
 const ClientHistory::Count& ClientHistory::Worst(const std::deque<Count>& counts, absl::Time now,

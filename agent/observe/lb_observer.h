@@ -17,6 +17,7 @@
 #include "agent/haproxy/admin_socket.h"
 #include "agent/haproxy/check_headers.h"
 #include "agent/loop.h"
+#include "agent/observe/after_all.h"
 #include "proto/observation.pb.h"
 #include "proto/session.pb.h"
 
@@ -87,9 +88,7 @@ class LbObserver {
   pid_t answering_ = 0;         // HAProxy's process
   CheckHeaders check_headers_;  // that it was started with
   std::vector<pid_t> earlier_;  // the others that there were when it first answered
-  bool under_way_ = false;
-  std::vector<std::function<void()>> waiting_;
-  std::vector<std::function<void()>> served_;
+  Readings readings_{[this] { Begin(); }};
   std::unique_ptr<Timer> next_;
 };
 

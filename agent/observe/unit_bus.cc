@@ -1,28 +1,33 @@
 #include "agent/observe/unit_bus.h"
 
 #include <algorithm>
+#include <csignal>
+#include <cstdint>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
+#include <vector>
 
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/string_view.h"
+#include "absl/time/time.h"
+#include "agent/inspect/unit/system_bus.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "common/log.h"
+#include "common/proto_time.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr char kSystemd[] = "org.freedesktop.systemd1";
-constexpr char kManagerPath[] = "/org/freedesktop/systemd1";
-constexpr char kManager[] = "org.freedesktop.systemd1.Manager";
-constexpr char kProperties[] = "org.freedesktop.DBus.Properties";
-constexpr char kUnitPrefix[] = "/org/freedesktop/systemd1/unit";
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kFirstBackoff = absl::Milliseconds(200);
 constexpr absl::Duration kLongestBackoff = absl::Seconds(30);
 
 std::string UnitOfPath(const char* path) {
   char* name = nullptr;
-  if (path == nullptr || sd_bus_path_decode(path, kUnitPrefix, &name) <= 0) return "";
+  if (path == nullptr || sd_bus_path_decode(path, kUnitPathPrefix, &name) <= 0) return "";
   std::string unit = name;
   free(name);
   return unit;
@@ -47,6 +52,69 @@ int ReadNames(sd_bus_message* answer, bool unit_files, std::set<std::string>* na
     names->insert(slash != nullptr ? slash + 1 : name);
     result = sd_bus_message_skip(answer, type + 1);
     if (result >= 0) result = sd_bus_message_exit_container(answer);
+  }
+  return result;
+}
+
+constexpr std::pair<absl::string_view, absl::string_view> kUnitProperties[] = {{"ActiveEnterTimestamp", "t"},
+                                                                               {"ActiveExitTimestamp", "t"},
+                                                                               {"ActiveState", "s"},
+                                                                               {"ControlGroup", "s"},
+                                                                               {"DropInPaths", "as"},
+                                                                               {"ExecMainExitTimestamp", "t"},
+                                                                               {"ExecMainStatus", "i"},
+                                                                               {"FragmentPath", "s"},
+                                                                               {"InactiveExitTimestamp", "t"},
+                                                                               {"LoadState", "s"},
+                                                                               {"MainPID", "u"},
+                                                                               {"NRestarts", "u"},
+                                                                               {"Result", "s"},
+                                                                               {"SubState", "s"},
+                                                                               {"UnitFileState", "s"}};
+
+// `otherwise`: the message does not have it.
+uint64_t NumberOf(const BusProperties& read, const char* name, uint64_t otherwise = 0) {
+  uint64_t number = 0;
+  return absl::SimpleAtoi(read.One(name), &number) ? number : otherwise;
+}
+
+// Java exits with 143 when it is told to stop, which systemd calls a failure of a unit without SuccessExitStatus=143. One
+// that nobody had told systemd to stop has ended before its unit left "active".
+bool WasStopped(const v1::UnitFact& fact, const BusProperties& read) {
+  constexpr uint32_t kStopped = 128 + SIGTERM;
+  const uint64_t stopping_since = NumberOf(read, "ActiveExitTimestamp");
+  return fact.active_state() == "failed" && fact.result() == "exit-code" &&
+         NumberOf(read, "ExecMainStatus") == kStopped && stopping_since > 0 &&
+         stopping_since < NumberOf(read, "ExecMainExitTimestamp");
+}
+
+// Reads an a{sv} of unit or service properties (GetAll's answer, or the changed ones of PropertiesChanged) at the
+// message's read position. Properties that a UnitFact has no place for are skipped. A stop that was
+// asked for has not failed, whatever systemd makes of Java's exit status. Negative errno: malformed.
+int ReadUnitProperties(sd_bus_message* message, v1::UnitFact* fact) {
+  BusProperties read;
+  const int result = ReadBusProperties(message, &read, kUnitProperties);
+  if (result < 0) return result;
+  const auto has = [&read](const char* name) { return read.values.contains(name); };
+  if (has("LoadState")) fact->set_load_state(read.One("LoadState"));
+  if (has("ActiveState")) fact->set_active_state(read.One("ActiveState"));
+  if (has("SubState")) fact->set_sub_state(read.One("SubState"));
+  if (has("Result")) fact->set_result(read.One("Result"));
+  if (has("UnitFileState")) fact->set_unit_file_state(read.One("UnitFileState"));
+  if (has("FragmentPath")) fact->set_fragment_path(read.One("FragmentPath"));
+  if (has("ControlGroup")) fact->set_control_group(read.One("ControlGroup"));
+  const std::vector<std::string>& drop_ins = read.All("DropInPaths");
+  if (has("DropInPaths")) fact->mutable_drop_ins()->Assign(drop_ins.begin(), drop_ins.end());
+  fact->set_main_pid(NumberOf(read, "MainPID", fact->main_pid()));
+  fact->set_restarts(NumberOf(read, "NRestarts", fact->restarts()));
+  const uint64_t active_since = NumberOf(read, "ActiveEnterTimestamp");
+  if (active_since > 0) *fact->mutable_active_since() = ToProto(absl::FromUnixMicros(active_since));
+  const uint64_t started_at = NumberOf(read, "InactiveExitTimestamp");
+  if (started_at > 0) *fact->mutable_started_at() = ToProto(absl::FromUnixMicros(started_at));
+  if (WasStopped(*fact, read)) {
+    fact->set_active_state("inactive");
+    fact->set_sub_state("dead");
+    fact->set_result("success");
   }
   return result;
 }
@@ -80,7 +148,7 @@ int UnitBus::AddMatches() {
                                    "Disconnected", &UnitBus::OnDisconnected, this);
   for (const char* const signal : {"UnitNew", "UnitRemoved", "Reloading", "UnitFilesChanged"}) {
     if (result < 0) return result;
-    result = sd_bus_match_signal_async(bus_, nullptr, kSystemd, kManagerPath, kManager, signal,
+    result = sd_bus_match_signal_async(bus_, nullptr, kSystemdName, kSystemdManagerPath, kSystemdManager, signal,
                                        &UnitBus::OnManagerSignal, nullptr, this);
   }
   if (result < 0) return result;
@@ -96,7 +164,8 @@ int UnitBus::AddMatches() {
 void UnitBus::Subscribe() {
   subscribed_ = true;  // until systemd says otherwise
   sd_bus_message* call = nullptr;
-  const int made = sd_bus_message_new_method_call(bus_, &call, kSystemd, kManagerPath, kManager, "Subscribe");
+  const int made =
+      sd_bus_message_new_method_call(bus_, &call, kSystemdName, kSystemdManagerPath, kSystemdManager, "Subscribe");
   Ask(made, call, [this](sd_bus_message* answer) {
     subscribed_ = ErrorOf(answer).ok() ||
                   sd_bus_message_is_method_error(answer, "org.freedesktop.systemd1.AlreadySubscribed") > 0;
@@ -115,7 +184,7 @@ void UnitBus::ListNames(const std::string& pattern, std::function<void(absl::Sta
   listing->done = std::move(done);
   for (const bool unit_files : {false, true}) {
     sd_bus_message* call = nullptr;
-    int made = sd_bus_message_new_method_call(bus_, &call, kSystemd, kManagerPath, kManager,
+    int made = sd_bus_message_new_method_call(bus_, &call, kSystemdName, kSystemdManagerPath, kSystemdManager,
                                               unit_files ? "ListUnitFilesByPatterns" : "ListUnitsByPatterns");
     if (made >= 0) made = sd_bus_message_append(call, "asas", 0, 1, pattern.c_str());
     Ask(made, call, [this, listing, unit_files](sd_bus_message* answer) {
@@ -136,11 +205,9 @@ void UnitBus::ListNames(const std::string& pattern, std::function<void(absl::Sta
 }
 
 void UnitBus::ReadUnit(const std::string& unit, std::function<void(absl::StatusOr<v1::UnitFact>)> done) {
-  char* path = nullptr;
   sd_bus_message* call = nullptr;
-  int made = sd_bus_path_encode(kUnitPrefix, unit.c_str(), &path);
-  if (made >= 0) made = sd_bus_message_new_method_call(bus_, &call, kSystemd, path, kProperties, "GetAll");
-  free(path);
+  int made = sd_bus_message_new_method_call(bus_, &call, kSystemdName, UnitObjectPath(unit).c_str(),
+                                            kPropertiesInterface, "GetAll");
   // An empty interface asks for the properties of all: unit's and service's in one answer.
   if (made >= 0) made = sd_bus_message_append(call, "s", "");
   Ask(made, call, [unit, done = std::move(done)](sd_bus_message* answer) {
@@ -155,15 +222,9 @@ void UnitBus::ReadUnit(const std::string& unit, std::function<void(absl::StatusO
 }
 
 void UnitBus::Ask(int made, sd_bus_message* call, OnAnswer on_answer) {
-  if (made >= 0) return Send(call, std::move(on_answer));
-  sd_bus_message_unref(call);
-  LoseSoon(absl::StrCat("D-Bus: ", strerror(-made)));
-}
-
-void UnitBus::Send(sd_bus_message* call, OnAnswer on_answer) {
   sd_bus_slot* slot = nullptr;
   auto* const pending = new Call{this, std::move(on_answer)};
-  const int sent = sd_bus_call_async(bus_, &slot, call, &UnitBus::OnAnswered, pending, 0);
+  const int sent = made < 0 ? made : sd_bus_call_async(bus_, &slot, call, &UnitBus::OnAnswered, pending, 0);
   sd_bus_message_unref(call);
   if (sent < 0) {
     delete pending;
@@ -224,6 +285,11 @@ int UnitBus::OnManagerSignal(sd_bus_message* message, void* userdata, sd_bus_err
   const char* unit = nullptr;
   if (sd_bus_message_read(message, "s", &unit) >= 0) self->handlers_.on_unit(signal, unit);
   return 0;
+}
+
+bool IsJettyUnit(const std::string& name) {
+  return absl::StartsWith(name, "jetty") && !absl::StartsWith(name, "jettyfleet-") &&
+         absl::EndsWith(name, ".service") && !absl::EndsWith(name, "@.service");
 }
 
 }  // namespace jettyfleet

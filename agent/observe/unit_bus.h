@@ -59,9 +59,7 @@ class UnitBus {
   void Connect();
   int AddMatches();
   void Subscribe();
-  // Takes an unsent call over.
-  void Send(sd_bus_message* call, OnAnswer on_answer);
-  // Sends, or loses the connection where the call could not even be made.
+  // Takes an unsent call over and sends it, or loses the connection where the call could not even be made.
   void Ask(int made, sd_bus_message* call, OnAnswer on_answer);
   // Takes effect outside of sd-bus's own dispatching.
   void LoseSoon(std::string why);
@@ -82,13 +80,6 @@ class UnitBus {
   std::unique_ptr<Timer> lose_;
   std::unique_ptr<Timer> reconnect_;
 };
-
-// systemd's properties of a unit, from a D-Bus message into a UnitFact. No I/O.
-
-// Reads an a{sv} of unit or service properties (GetAll's answer, or the changed ones of PropertiesChanged) at the
-// message's read position. Properties that a UnitFact has no place for are skipped. A stop that was
-// asked for has not failed, whatever systemd makes of Java's exit status. Negative errno: malformed.
-int ReadUnitProperties(sd_bus_message* message, v1::UnitFact* fact);
 
 // "jetty9.service", "jetty@blue.service": what is watched without being told. Not a bare template ("jetty@.service").
 bool IsJettyUnit(const std::string& name);
