@@ -7,7 +7,6 @@
 #include <chrono>
 #include <functional>
 #include <future>
-#include <initializer_list>
 #include <limits>
 #include <optional>
 #include <thread>
@@ -75,9 +74,6 @@
 #include "coordinator/service/agent_service.h"
 #include "coordinator/service/archive_services.h"
 #include "coordinator/service/desk_services.h"
-#include "coordinator/service/fleet_service.h"
-#include "coordinator/service/series_services.h"
-#include "coordinator/service/standby_service.h"
 
 namespace jettyfleet {
 namespace {
@@ -99,10 +95,8 @@ std::string ServedIn(const CoordinatorSettings& settings) { return absl::StrCat(
 
 std::unique_ptr<TrafficProbe> MakeProbe() { return std::make_unique<HttpTrafficProbe>(); }
 
-}  // namespace
-
 // What is on disk, opened, and who this coordinator is.
-struct Coordinator::Stores {
+struct Stores {
   std::shared_ptr<grpc::ServerCredentials> credentials;
   std::optional<TlsMaterial> material;  // none: insecure
   std::string fleet = "insecure";
@@ -150,7 +144,7 @@ struct Coordinator::Stores {
 };
 
 // Members are made in their order, and each borrows only what stands above it.
-class Coordinator::Parts {
+class Parts final : public Coordinator {
  public:
   Parts(const CoordinatorSettings& settings, Stores stores)
       : settings_(settings), stores_(std::move(stores)), deny_list_(settings.deny_list) {
@@ -197,7 +191,7 @@ class Coordinator::Parts {
          .is_claimed = [this](const std::string& cluster) { return !claims_.HolderOf(cluster).empty(); }});
   }
 
-  ~Parts() {
+  ~Parts() override {
     if (server_ != nullptr) server_->Shutdown(std::chrono::system_clock::now() + kCallsMayEnd);
     ending_ = true;
     for (auto& [loop, thread] : threads_) {
@@ -235,13 +229,13 @@ class Coordinator::Parts {
     return absl::OkStatus();
   }
 
-  int port() const { return port_; }
-  bool Idle() {
+  int port() const override { return port_; }
+  bool Idle() override {
     std::promise<bool> idle;
     core_.Post([this, &idle] { idle.set_value(claims_.empty() && backups_.idle()); });
     return idle.get_future().get();
   }
-  void SetTrouble(const std::string& trouble) {
+  void SetTrouble(const std::string& trouble) override {
     core_.Post([this, trouble] {
       if (trouble == process_trouble_) return;
       process_trouble_ = trouble;
@@ -249,7 +243,7 @@ class Coordinator::Parts {
       CollectTroubles();
     });
   }
-  std::string Words() const {
+  std::string Words() const override {
     return absl::StrCat("coordinator ", stores_.uuid, " of fleet ", stores_.fleet, ", epoch ", stores_.epoch,
                         ", listening on ", settings_.listen);
   }
@@ -274,17 +268,16 @@ class Coordinator::Parts {
 
   absl::Status RecallStarts() {
     static constexpr char kStarts[] = "start-ms/";
-    NoteStore& notes = stores_.journal->note_store();
-    const auto stored = notes.All(kStarts);
+    const auto stored = notes_.All(kStarts);
     if (!stored.ok()) return stored.status();
     StartTimes::Times known;
     for (const auto& [key, text] : *stored) {
       int64_t milliseconds = 0;
       if (absl::SimpleAtoi(text, &milliseconds)) known[key] = absl::Milliseconds(milliseconds);
     }
-    agents_.starts().Begin(std::move(known), [&notes](const std::string& key, absl::Duration took) {
+    agents_.starts().Begin(std::move(known), [this](const std::string& key, absl::Duration took) {
       // The next start tells it again.
-      notes.Put(absl::StrCat(kStarts, key), absl::StrCat(absl::ToInt64Milliseconds(took))).IgnoreError();
+      notes_.Put(absl::StrCat(kStarts, key), absl::StrCat(absl::ToInt64Milliseconds(took))).IgnoreError();
     });
     return absl::OkStatus();
   }
@@ -294,13 +287,15 @@ class Coordinator::Parts {
     PageSettings page = settings_.page;
     page.issued = absl::StrCat(settings_.pki, "/page.pem");
     auto opened = PagePort::Open(page, stores_.material.has_value() ? &*stores_.material : nullptr,
-                                 [this](const HttpRequest& request, HttpServer::Answered answered) {
-                                   pages_.Answer(request, std::move(answered));
-                                 });
+                                 std::bind_front(&PageDesk::Answer, &pages_));
     if (!opened.ok()) return absl::Status(opened.status().code(), absl::StrCat("page: ", opened.status().message()));
     page_port_ = *std::move(opened);
     pages_.set_secure(page_port_->reached_by_tls());
     return absl::OkStatus();
+  }
+
+  void DescribePage(v1::OpenPageResponse* where) const {
+    if (page_port_ != nullptr) page_port_->Describe(where);
   }
 
   absl::Status Listen() {
@@ -308,10 +303,9 @@ class Coordinator::Parts {
     if (const absl::Status served = ServePage(); !served.ok()) return served;
     grpc::ServerBuilder builder;
     builder.AddListeningPort(settings_.listen, stores_.credentials, &port_);
-    for (grpc::Service* const service : std::initializer_list<grpc::Service*>{
-             &access_service_, &agent_service_, &fleet_service_, &route_service_, &archive_service_, &fetch_service_,
-             &check_service_, &backup_service_, &schedule_service_, &wave_service_, &year_service_, &page_service_,
-             &standby_service_}) {
+    for (const auto& service : services_) builder.RegisterService(service.get());
+    for (grpc::Service* const service :
+         std::vector<grpc::Service*>{&agent_service_, &archive_service_, &fetch_service_, &backup_service_}) {
       builder.RegisterService(service);
     }
     builder.SetMaxReceiveMessageSize(kMaxMessageBytes);
@@ -331,9 +325,7 @@ class Coordinator::Parts {
     if (settings_.metrics.empty()) return absl::OkStatus();
     const bool plain = IsLoopback(settings_.metrics) || !stores_.material.has_value();
     auto served = HttpServer::Start(settings_.metrics, plain ? nullptr : &*stores_.material,
-                                    [this](const HttpRequest& request, HttpServer::Answered answered) {
-                                      metrics_.Answer(request, std::move(answered));
-                                    });
+                                    std::bind_front(&MetricsPage::Answer, &metrics_));
     if (!served.ok()) return absl::Status(served.status().code(), absl::StrCat("metrics: ", served.status().message()));
     metrics_server_ = *std::move(served);
     return absl::OkStatus();
@@ -343,11 +335,8 @@ class Coordinator::Parts {
   std::vector<OperationNews> EndedDrills() {
     v1::ListOperationsResponse list;
     std::vector<OperationNews> news;
-    if (!operations_
-             .Recall(
-                 "", [](const v1::DrillSpec&) { return true; }, &list)
-             .ok())
-      return news;
+    const auto any = [](const v1::DrillSpec&) { return true; };
+    if (!operations_.Recall("", any, &list).ok()) return news;
     for (const v1::OperationReport& report : list.operations()) {
       if (report.has_ended_at()) news.push_back(NewsOf(report));
     }
@@ -427,6 +416,7 @@ class Coordinator::Parts {
   SteadyClock clock_{SystemClock()};
   SqliteJournal& journal_ = *stores_.journal;
   FleetStore& store_ = journal_.fleet_store();
+  NoteStore& notes_ = journal_.note_store();
   DenyList deny_list_;
   AccessFile access_file_{settings_.access};
   std::optional<Renewal> renewal_ = stores_.material.has_value()
@@ -455,34 +445,25 @@ class Coordinator::Parts {
                    store_, clock_,    stores_.uuid, [this] { return standbys_.Describe(); }};
   DocumentDesk documents_{registry_, agents_, clock_};
   RouteDesk routes_{changes_, registry_, look_, clock_};
-  RestoreDesk restores_{changes_, clock_};
   RecoverDesk recover_{core_, registry_, agents_, changes_, clock_, claims_, events_};
   CatchUpDesk catch_ups_{
-      core_,
-      registry_,
-      agents_,
-      claims_,
-      events_,
-      clock_,
-      [this](const std::string& cluster, const HeldBackNode& node, std::function<void(absl::Status)> done) {
-        rollouts_.CatchUp(cluster, node, std::move(done));
-      }};
+      core_, registry_, agents_, claims_, events_, clock_, std::bind_front(&RolloutDesk::CatchUp, &rollouts_)};
   Suspicions suspicions_{registry_, agents_, events_};
-  StrayDesk strays_{core_, registry_, agents_, journal_, journal_.note_store(), claims_, events_, clock_};
+  StrayDesk strays_{core_, registry_, agents_, journal_, notes_, claims_, events_, clock_};
   CheckDesk checks_{
       core_, registry_, agents_, clock_, {.traffic = LookAtTraffic, .judge = JudgeChecks, .overall = OverallOf}};
   OwnDirectories directories_{registry_, checks_};
   DryRunDesk dry_runs_{registry_, agents_, claims_, clock_};
   BackupDesk backups_{core_, journal_.database(), absl::StrCat(settings_.state, "/journal.backup"), clock_};
   HistorySweep sweep_{journal_.history_store(), settings_.retention, clock_};
-  const std::function<std::string(const std::string& cluster)> holder_ = [this](const std::string& cluster) {
-    return claims_.HolderOf(cluster);
-  };
+  const std::function<std::string(const std::string&)> holder_ = std::bind_front(&ClusterClaims::HolderOf, &claims_);
+  // Makes an event that is about no cluster.
+  const std::function<void(const std::string&)> note_ = std::bind_front(&EventLog::Add, &events_, "", "");
   NoticeDesk notices_{
       core_,
       notice_loop_,
       registry_,
-      journal_.note_store(),
+      notes_,
       clock_,
       stores_.fleet,
       stores_.uuid,
@@ -493,7 +474,7 @@ class Coordinator::Parts {
       core_,
       calendar_loop_,
       registry_,
-      journal_.note_store(),
+      notes_,
       clock_,
       settings_.drills_at_once,
       {.calendar = AskCalendar,
@@ -509,61 +490,44 @@ class Coordinator::Parts {
   WaveDesk waves_{
       core_,
       registry_,
-      journal_.note_store(),
+      notes_,
       clock_,
-      {.resolve = [this](v1::DrillSpec spec, const std::string& holder,
-                         RolloutDesk::Resolved resolved) { rollouts_.Resolve(std::move(spec), holder, resolved); },
+      {.resolve = std::bind_front(&RolloutDesk::Resolve, &rollouts_),
        .hold = [this](const std::string& holder,
                       std::vector<std::string> contents) { archives_.Hold(holder, "", std::move(contents)); },
        .let_go = [this](const std::string& holder) { archives_.Release(holder); },
        .start = [this](const v1::DrillSpec& spec, std::string id) { return operations_.Start(spec, &id); },
        .roll_back = [this](const v1::RollbackRolloutRequest& request, const std::string& who,
                            std::string id) { return rollouts_.Rollback(request, who, &id); },
-       .pause = [this](const std::string& id, bool pause, const std::string& who,
-                       const std::string& why) { return operations_.SetPause(id, pause, who, why); },
+       .pause = std::bind_front(&OperationDesk::SetPause, &operations_),
        .abort = [this](const std::string& id, const std::string& by) { return claims_.Abort("", id, by); },
        .find = [this](const std::string& id) -> absl::StatusOr<v1::OperationReport> {
          v1::OperationReport report;
-         const grpc::Status found = operations_.Get("", id, &report);
-         if (found.ok()) return report;
-         return absl::Status(static_cast<absl::StatusCode>(found.error_code()), found.error_message());
+         if (const absl::Status found = operations_.Get("", id, &report); !found.ok()) return found;
+         return report;
        },
        .holder = holder_,
-       .note = [this](const std::string& text) { events_.Add("", "", text); },
+       .note = note_,
        .tell = [this](const v1::FleetOperation& operation) { notices_.Tell(NoticeOf(operation)); }}};
   YearDesk years_{core_,
                   registry_,
                   journal_.history_store(),
-                  journal_.note_store(),
+                  notes_,
                   clock_,
                   stores_.fleet,
-                  [this](const std::string& id, v1::OperationReport* report) {
-                    const grpc::Status found = operations_.Get("", id, report);
-                    return absl::Status(static_cast<absl::StatusCode>(found.error_code()), found.error_message());
-                  }};
+                  std::bind_front(&OperationDesk::Get, &operations_, "")};
   StandbyDesk standbys_{core_,
                         calendar_loop_,
-                        journal_.note_store(),
+                        notes_,
                         clock_,
                         {.host = settings_.host,
                          .version = kVersion,
                          .has_standby = settings_.is_run_by_pacemaker,
                          .drilled = settings_.takeover_drill,
                          .known = stores_.hosts.known},
-                        {.note = [this](const std::string& text) { events_.Add("", "", text); },
-                         .busy = [this] { return claims_.Held(); },
-                         .calendar = AskCalendar}};
+                        {.note = note_, .busy = [this] { return claims_.Held(); }, .calendar = AskCalendar}};
   CallerGate gate_{&deny_list_, settings_.insecure};
-  AccessDesk access_{
-      core_,
-      deny_list_,
-      access_file_,
-      journal_.note_store(),
-      {.note = [this](const std::string& text) { events_.Add("", "", text); },
-       .end_streams = [this] { gate_.EndUnwelcome(); },
-       .end_looking = [this] { gate_.EndLooking(absl::UnavailableError("other access rules are in force")); },
-       .test = [this](const std::string& who, const v1::TestAccessRequest& request,
-                      v1::TestAccessResponse* response) { judge_.Test(who, request, response); }}};
+  AccessDesk access_{core_, deny_list_, access_file_, notes_, gate_, note_};
   AccessJudge judge_{
       access_file_,
       registry_,
@@ -573,51 +537,35 @@ class Coordinator::Parts {
        .fleet = [this](const std::string& id, v1::FleetOperation* fleet) { return waves_.Get(id, fleet).ok(); },
        .holder = holder_,
        .note = [this](const std::string& cluster, const std::string& text) { events_.Add(cluster, "", text); }}};
-  MetricsPage metrics_{core_,
-                       registry_,
-                       deny_list_,
-                       journal_.note_store(),
-                       clock_,
-                       stores_.fleet,
-                       [this] { return standbys_.Describe(); }};
+  MetricsPage metrics_{
+      core_, registry_, deny_list_, notes_, clock_, stores_.fleet, [this] { return standbys_.Describe(); }};
 
   PageDesk pages_{
       core_,
       page_loop_,
       deny_list_,
       journal_,
-      journal_.note_store(),
+      notes_,
       clock_,
-      {.status = [this](const v1::GetStatusRequest& request,
-                        v1::GetStatusResponse* response) { return fleet_.GetStatus(request, response); },
-       .operations = [this](const v1::ListOperationsRequest& request,
-                            v1::ListOperationsResponse* response) { return operations_.List(request, response); },
-       .operation = [this](const std::string& id,
-                           v1::OperationReport* report) { return operations_.GetWithSeconds("", id, report); },
-       .schedules = [this](const v1::ListSchedulesRequest& request,
-                           v1::ListSchedulesResponse* response) { schedules_.List(request, response); },
+      {.status = std::bind_front(&FleetDesk::GetStatus, &fleet_),
+       .operations = std::bind_front(&OperationDesk::List, &operations_),
+       .operation = std::bind_front(&OperationDesk::GetWithSeconds, &operations_, ""),
+       .schedules = std::bind_front(&ScheduleDesk::List, &schedules_),
        .busy = [this] { return claims_.Held(); },
        .narrows = [this](const std::string& who) { return judge_.Narrows(who); },
        .strip = [this](const std::string& who, google::protobuf::Message* seen) { return judge_.Strip(who, seen); },
        .coordinator = [this] { return CoordinatorHostsText(standbys_.Describe()); }}};
 
-  AccessService access_service_{core_, gate_, access_};
+  const std::vector<std::unique_ptr<grpc::Service>> services_ = MakeDeskServices(
+      core_, gate_, {registry_, store_,    claims_, access_,      judge_,
+                     applies_,  changes_,  checks_, directories_, documents_,
+                     dry_runs_, events_,   fleet_,  notices_,     operations_,
+                     pages_,    rollouts_, routes_, schedules_,   standbys_,
+                     strays_,   waves_,    years_,  ListOfChecks, std::bind_front(&Parts::DescribePage, this)});
   AgentService agent_service_{core_, gate_, agents_};
-  FleetService fleet_service_{core_,       gate_,     registry_, events_,      fleet_,    applies_,
-                              operations_, rollouts_, dry_runs_, directories_, restores_, schedules_,
-                              documents_,  strays_,   claims_,   store_};
-  RouteService route_service_{core_, gate_, registry_, routes_};
   ArchiveService archive_service_{gate_, archives_};
   FetchService fetch_service_{gate_, archives_};
-  CheckService check_service_{core_, gate_, registry_, checks_, ListOfChecks};
   BackupService backup_service_{core_, gate_, backups_};
-  ScheduleService schedule_service_{core_, gate_, registry_, schedules_, notices_, store_};
-  WaveService wave_service_{core_, gate_, waves_, store_};
-  YearService year_service_{core_, gate_, years_, store_};
-  StandbyService standby_service_{core_, gate_, store_, standbys_};
-  PageService page_service_{core_, gate_, pages_, [this](v1::OpenPageResponse* where) {
-                              if (page_port_ != nullptr) page_port_->Describe(where);
-                            }};
 
   std::string process_trouble_;  // the core's
   std::atomic<bool> ending_ = false;
@@ -628,20 +576,14 @@ class Coordinator::Parts {
   std::vector<std::pair<CoreLoop*, std::thread>> threads_;
 };
 
-Coordinator::Coordinator(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-Coordinator::~Coordinator() = default;
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Start(const CoordinatorSettings& settings) {
   Stores stores;
   if (const absl::Status opened = stores.Open(settings); !opened.ok()) return opened;
   auto parts = std::make_unique<Parts>(settings, std::move(stores));
   if (const absl::Status started = parts->Start(); !started.ok()) return started;
-  return std::unique_ptr<Coordinator>(new Coordinator(std::move(parts)));
+  return std::unique_ptr<Coordinator>(std::move(parts));
 }
-
-int Coordinator::port() const { return parts_->port(); }
-bool Coordinator::Idle() const { return parts_->Idle(); }
-void Coordinator::SetTrouble(const std::string& trouble) { parts_->SetTrouble(trouble); }
-std::string Coordinator::Words() const { return parts_->Words(); }
 
 }  // namespace jettyfleet

@@ -40,25 +40,17 @@ class Coordinator {
   static absl::StatusOr<std::unique_ptr<Coordinator>> Start(const CoordinatorSettings& settings);
 
   // An operation under way is a pause for whoever starts next: the journal has it, leases bound it.
-  ~Coordinator();
+  virtual ~Coordinator() = default;
 
   // On which it listens.
-  int port() const;
+  virtual int port() const = 0;
   // No operation has a cluster, and no backup is being made or sent: a restart is felt by nobody. Not from its own
   // threads.
-  bool Idle() const;
+  virtual bool Idle() = 0;
   // One more that `status` shows, until it is set to another or to none (empty); a new one is logged.
-  void SetTrouble(const std::string& trouble);
+  virtual void SetTrouble(const std::string& trouble) = 0;
   // "coordinator UUID of fleet F, epoch N, listening on ADDRESS"
-  std::string Words() const;
-
- private:
-  struct Stores;
-  class Parts;
-
-  explicit Coordinator(std::unique_ptr<Parts> parts);
-
-  const std::unique_ptr<Parts> parts_;
+  virtual std::string Words() const = 0;
 };
 
 }  // namespace jettyfleet

@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
@@ -36,10 +35,9 @@ bool NoteStart(const std::string& host, const std::string& version, absl::Time n
 
 absl::StatusOr<HostHistory> RecordStart(const std::string& host, const std::string& version, absl::Time now,
                                         NoteStore& notes) {
-  const auto stored = notes.All(kNote);
+  const auto stored = notes.Get(kNote);
   if (!stored.ok()) return stored.status();
-  const auto found = stored->find("");
-  const std::string before = found == stored->end() ? "" : found->second;
+  const std::string before = stored->value_or("");
   HostHistory history;
   if (!history.known.ParseFromString(before)) return absl::DataLossError("journal: its list of hosts cannot be read");
   history.moved = NoteStart(host, version, now, &history.known);

@@ -28,26 +28,30 @@ absl::Status Problem(const fs::path& path, const char* what, int error) {
   return absl::FailedPreconditionError(absl::StrCat(path.string(), ": ", what, ": ", std::strerror(error)));
 }
 
-// Never what a link leads to: the folder above may be the user's, who could have put one there.
-absl::Status Give(const fs::path& path, const passwd& user) {
+// Calls `change(fd, about)`, unless nothing is there. Never for what a link leads to, nor for a file with a second
+// name: the folder above may be the user's, who could have put one there.
+template <typename Change>
+absl::Status ChangeFile(const fs::path& path, Change change) {
   const UniqueFd fd(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (fd.get() < 0 && (errno == ENOENT || errno == ELOOP)) return absl::OkStatus();
   struct stat about;
   if (fd.get() < 0 || fstat(fd.get(), &about) < 0) return Problem(path, "cannot be opened", errno);
-  if (about.st_uid == user.pw_uid || (S_ISREG(about.st_mode) && about.st_nlink > 1)) return absl::OkStatus();
-  if (fchown(fd.get(), user.pw_uid, user.pw_gid) < 0) return Problem(path, "its owner cannot be changed", errno);
-  return absl::OkStatus();
+  return S_ISREG(about.st_mode) && about.st_nlink > 1 ? absl::OkStatus() : change(fd.get(), about);
+}
+
+absl::Status Give(const fs::path& path, const passwd& user) {
+  return ChangeFile(path, [&](int fd, const struct stat& about) {
+    if (about.st_uid == user.pw_uid || fchown(fd, user.pw_uid, user.pw_gid) == 0) return absl::OkStatus();
+    return Problem(path, "its owner cannot be changed", errno);
+  });
 }
 
 // As install(1) and copies without their mode leave a key, which is then refused.
 absl::Status CloseToOthers(const fs::path& key) {
-  const UniqueFd fd(open(key.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (fd.get() < 0 && (errno == ENOENT || errno == ELOOP)) return absl::OkStatus();
-  struct stat about;
-  if (fd.get() < 0 || fstat(fd.get(), &about) < 0) return Problem(key, "cannot be opened", errno);
-  const bool is_open = (about.st_mode & (S_IRWXG | S_IRWXO)) != 0;
-  if (!is_open || !S_ISREG(about.st_mode) || about.st_nlink > 1) return absl::OkStatus();
-  return fchmod(fd.get(), 0600) < 0 ? Problem(key, "its mode cannot be changed", errno) : absl::OkStatus();
+  return ChangeFile(key, [&](int fd, const struct stat& about) {
+    if ((about.st_mode & (S_IRWXG | S_IRWXO)) == 0 || !S_ISREG(about.st_mode)) return absl::OkStatus();
+    return fchmod(fd, 0600) < 0 ? Problem(key, "its mode cannot be changed", errno) : absl::OkStatus();
+  });
 }
 
 absl::Status GiveAll(const fs::path& folder, const passwd& user) {
@@ -73,19 +77,16 @@ constexpr mode_t kPass = 1;
 constexpr mode_t kRead = 4;
 
 absl::Status Permit(const fs::path& path, const passwd& user, mode_t right) {
-  const UniqueFd fd(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
-  if (fd.get() < 0 && (errno == ENOENT || errno == ELOOP)) return absl::OkStatus();
-  struct stat about;
-  if (fd.get() < 0 || fstat(fd.get(), &about) < 0) return Problem(path, "cannot be opened", errno);
-  if (about.st_uid == user.pw_uid || (S_ISREG(about.st_mode) && about.st_nlink > 1)) return absl::OkStatus();
-  const bool of_group = about.st_gid == user.pw_gid;
-  if ((about.st_mode & (of_group ? right << 3 : right)) != 0) return absl::OkStatus();
-  const bool by_group = of_group || (about.st_mode & S_IRWXG) == 0;
-  if ((by_group && fchown(fd.get(), -1, user.pw_gid) < 0) ||
-      fchmod(fd.get(), (about.st_mode & 07777) | (by_group ? right << 3 : right)) < 0) {
-    return Problem(path, "cannot be opened for its reader", errno);
-  }
-  return absl::OkStatus();
+  return ChangeFile(path, [&](int fd, const struct stat& about) {
+    const bool of_group = about.st_gid == user.pw_gid;
+    if (about.st_uid == user.pw_uid || (about.st_mode & (of_group ? right << 3 : right)) != 0) return absl::OkStatus();
+    const bool by_group = of_group || (about.st_mode & S_IRWXG) == 0;
+    if ((by_group && fchown(fd, -1, user.pw_gid) < 0) ||
+        fchmod(fd, (about.st_mode & 07777) | (by_group ? right << 3 : right)) < 0) {
+      return Problem(path, "cannot be opened for its reader", errno);
+    }
+    return absl::OkStatus();
+  });
 }
 
 absl::StatusOr<passwd> FindUser(const std::string& user) {

@@ -11,6 +11,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "coordinator/journal/sqlite_database.h"
 
 namespace jettyfleet {
 
@@ -29,16 +30,12 @@ class OldJournal {
   absl::StatusOr<std::string> ReplaceWith(const std::string& replacement, absl::Time now);
 
  private:
-  struct Close {
-    void operator()(sqlite3* connection) const { sqlite3_close_v2(connection); }
-  };
-
   explicit OldJournal(const std::string& state_directory);
   absl::Status Lock();
 
   const std::string path_;
   bool exists_ = false;
-  std::unique_ptr<sqlite3, Close> connection_;  // nullptr: there is none, or it is damaged
+  SqlitePtr<sqlite3> connection_;  // nullptr: there is none, or it is damaged
   uint64_t epoch_ = 0;
 };
 

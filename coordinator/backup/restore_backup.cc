@@ -15,6 +15,7 @@
 #include "coordinator/backup/old_journal.h"
 #include "coordinator/backup/snapshot_copy.h"
 #include "coordinator/journal/history_gap.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/journal/sqlite_journal.h"
 
 namespace jettyfleet {
@@ -72,18 +73,10 @@ absl::StatusOr<std::vector<v1::JournalRecord>> EndsOfWhatRan(const Journal& jour
   const absl::Status read = journal.Read(0, [&](const v1::JournalRecord& record) {
     *last = FromProto(record.at());
     if (record.has_operation_began() || record.has_apply_began()) {
-      v1::JournalRecord& end = ends[record.operation_id()];
-      *end.mutable_at() = ToProto(now);
-      end.set_cluster(record.cluster());
-      end.set_operation_id(record.operation_id());
-      end.set_who(kWho);
-      end.set_why(kWhy);
-      if (record.has_apply_began()) {
-        end.mutable_apply_ended()->set_reason(kWhy);
-      } else {
-        end.mutable_stop_requested()->set_cause(v1::StopRequested::CAUSE_OPERATOR);
-        end.mutable_stop_requested()->set_reason(absl::StrCat(kWho, ": ", kWhy));
-      }
+      const RecordHead head{now, record.operation_id(), record.cluster(), kWho, kWhy};
+      ends[head.operation_id] = record.has_apply_began() ? ApplyEndedRecord(head, absl::AbortedError(kWhy))
+                                                         : StopRecord(head, v1::StopRequested::CAUSE_OPERATOR,
+                                                                      absl::StrCat(kWho, ": ", kWhy));
     }
     // One that was told to stop restores anyway.
     if (record.has_operation_ended() || record.has_apply_ended() || record.has_stop_requested()) {

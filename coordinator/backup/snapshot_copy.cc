@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -64,13 +63,6 @@ bool WriteAll(int fd, const char* bytes, std::size_t size) {
   return true;
 }
 
-struct Close {
-  void operator()(sqlite3* connection) const { sqlite3_close_v2(connection); }
-};
-struct Finalize {
-  void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
-};
-
 // SQLite's words for files that are no journal, or no whole one.
 absl::Status FileError(sqlite3* connection, const std::string& name) {
   const int code = sqlite3_errcode(connection) & 0xff;
@@ -103,7 +95,7 @@ class Reader {
     if (!opened_) return FileError(connection_.get(), name_);
     sqlite3_stmt* made = nullptr;
     const int prepared = sqlite3_prepare_v2(connection_.get(), sql, -1, &made, nullptr);
-    const std::unique_ptr<sqlite3_stmt, Finalize> statement(made);
+    const SqlitePtr<sqlite3_stmt> statement(made);
     if (prepared != SQLITE_OK) return FileError(connection_.get(), name_);
     const int code = sqlite3_step(made);
     if (code == SQLITE_DONE) return std::string();
@@ -120,7 +112,7 @@ class Reader {
 
  private:
   const std::string& name_;
-  std::unique_ptr<sqlite3, Close> connection_;
+  SqlitePtr<sqlite3> connection_;
   bool opened_ = false;
 };
 

@@ -37,19 +37,12 @@ class SnapshotCopy {
   absl::StatusOr<bool> Step();
 
  private:
-  struct Close {
-    void operator()(sqlite3* connection) const { sqlite3_close_v2(connection); }
-  };
-  struct Finish {
-    void operator()(sqlite3_backup* backup) const { sqlite3_backup_finish(backup); }
-  };
-
   explicit SnapshotCopy(std::string path) : path_(std::move(path)) {}
   absl::Status Complete();
 
   const std::string path_;
-  std::unique_ptr<sqlite3, Close> target_;
-  std::unique_ptr<sqlite3_backup, Finish> backup_;  // goes before its target
+  SqlitePtr<sqlite3> target_;
+  SqlitePtr<sqlite3_backup> backup_;  // goes before its target
   bool complete_ = false;
 };
 

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/operation_name.h"
-#include "common/proto_time.h"
 #include "common/random.h"
+#include "coordinator/journal/records.h"
 
 namespace jettyfleet {
 namespace {
@@ -70,12 +70,8 @@ absl::Status ClusterClaims::Abort(const std::string& cluster, const std::string&
 }
 
 void ClusterClaims::NoteRefusal(const std::string& cluster, const Claimant& refused, const std::string& holder) {
-  std::vector<v1::JournalRecord> records(1);
-  *records[0].mutable_at() = ToProto(clock_.WallNow());
-  records[0].set_cluster(cluster);
-  records[0].set_who(refused.who);
-  records[0].set_why(refused.why);
-  records[0].mutable_host_event()->set_text(absl::StrCat(OperationKindOf(refused.id), " refused: ", holder));
+  const std::string text = absl::StrCat(OperationKindOf(refused.id), " refused: ", holder);
+  std::vector records{EventRecord({clock_.WallNow(), "", cluster, refused.who, refused.why}, "", text)};
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kOrdinary); !kept.ok()) {
     LogWarning(absl::StrCat("a refusal could not be recorded: ", kept.message()));
   }

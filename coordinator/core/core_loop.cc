@@ -44,4 +44,13 @@ void CoreLoop::PostAfter(absl::Duration delay, std::function<void()> call) {
   changed_.notify_one();
 }
 
+void PostOnce::Post(const std::string& key, absl::Duration delay) {
+  if (!coming_.insert(key).second) return;
+  const auto call = [this, key] {
+    coming_.erase(key);
+    call_(key);
+  };
+  delay == absl::ZeroDuration() ? loop_.Post(call) : loop_.PostAfter(delay, call);
+}
+
 }  // namespace jettyfleet

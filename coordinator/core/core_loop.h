@@ -4,8 +4,12 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <cstddef>
 #include <functional>
+#include <list>
 #include <map>
+#include <set>
+#include <string>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -41,21 +45,51 @@ class CoreLoop {
   std::multimap<absl::Duration, std::function<void()>> timers_ ABSL_GUARDED_BY(mutex_);  // by monotonic time
 };
 
-// A thread beside the core's.
+// Calls one function on a loop, for a key such as a cluster's name. However often it is asked meanwhile, one call at
+// most is on its way for each key. That loop's thread only.
+class PostOnce {
+ public:
+  PostOnce(CoreLoop& loop, std::function<void(const std::string& key)> call) : loop_(loop), call_(std::move(call)) {}
 
-// Whoever lets go of it tells its thread to stop and waits for that. A thread that is done posts the removal of its own
-// as the last thing it does.
-struct StoppableThread {
-  StoppableThread() = default;
-  ~StoppableThread() {
-    stop = true;
-    if (thread.joinable()) thread.join();
+  void Post(const std::string& key, absl::Duration delay = absl::ZeroDuration());
+
+ private:
+  CoreLoop& loop_;
+  const std::function<void(const std::string& key)> call_;
+  std::set<std::string> coming_;
+};
+
+// Threads beside the core's, one for each piece of work that blocks. Core thread only. Its destructor tells them to
+// stop and waits for that.
+class SideThreads {
+ public:
+  explicit SideThreads(CoreLoop& core) : core_(core) {}
+
+  // Calls `work(stop)` on a new thread, and then `then` with its result on the core.
+  template <typename Work, typename Then>
+  void Run(Work work, Then then) {
+    const auto own = threads_.emplace(threads_.end());
+    own->thread = std::thread([this, own, work = std::move(work), then = std::move(then)]() mutable {
+      core_.Post([this, own, result = work(own->stop), then = std::move(then)]() mutable {
+        threads_.erase(own);
+        then(std::move(result));
+      });
+    });
   }
-  StoppableThread(const StoppableThread&) = delete;
-  StoppableThread& operator=(const StoppableThread&) = delete;
+  std::size_t size() const { return threads_.size(); }
 
-  std::atomic<bool> stop = false;
-  std::thread thread;
+ private:
+  struct Thread {
+    ~Thread() {
+      stop = true;
+      if (thread.joinable()) thread.join();
+    }
+    std::atomic<bool> stop = false;
+    std::thread thread;
+  };
+
+  CoreLoop& core_;
+  std::list<Thread> threads_;
 };
 
 }  // namespace jettyfleet

@@ -22,6 +22,8 @@ enum class RecordUse { kOrdinary, kUndo };
 // Core thread only. Calls block for the length of a commit (0.24 ms measured); nothing else in the coordinator may.
 class Journal {
  public:
+  using Visitor = std::function<bool(const v1::JournalRecord&)>;
+
   virtual ~Journal() = default;
 
   // Appends all or nothing; on OK everything is durable and `sequence` and `schema` are set in each record, in order.
@@ -30,26 +32,21 @@ class Journal {
 
   // Calls `visit` for every record with a sequence above `after`, ascending, until it returns false.
   // DataLoss: a record cannot be parsed or has a newer schema; the message names its sequence.
-  virtual absl::Status Read(uint64_t after, const std::function<bool(const v1::JournalRecord&)>& visit) const = 0;
+  virtual absl::Status Read(uint64_t after, const Visitor& visit) const = 0;
 
   // What a start has to know of before: all records of each cluster's newest drill, rollout or apply, unless that has
   // ended. Others may be among them.
-  virtual absl::Status ReadUnended(const std::function<bool(const v1::JournalRecord&)>& visit) const {
-    return Read(0, visit);
-  }
+  virtual absl::Status ReadUnended(const Visitor& visit) const { return Read(0, visit); }
 
   // As Read, of one operation.
-  virtual absl::Status ReadOperation(const std::string& operation_id,
-                                     const std::function<bool(const v1::JournalRecord&)>& visit) const = 0;
+  virtual absl::Status ReadOperation(const std::string& operation_id, const Visitor& visit) const = 0;
 
   // As Read, of one cluster and of what is about none.
-  virtual absl::Status ReadCluster(const std::string& cluster, uint64_t after,
-                                   const std::function<bool(const v1::JournalRecord&)>& visit) const = 0;
+  virtual absl::Status ReadCluster(const std::string& cluster, uint64_t after, const Visitor& visit) const = 0;
 
   // How drills and rollouts began, with a sequence below `before` (0: of all), newest first, until `visit` returns
   // false. An empty `cluster` stands for every one.
-  virtual absl::Status ReadBeginnings(const std::string& cluster, uint64_t before,
-                                      const std::function<bool(const v1::JournalRecord&)>& visit) const = 0;
+  virtual absl::Status ReadBeginnings(const std::string& cluster, uint64_t before, const Visitor& visit) const = 0;
 
   // Where to read on so that nothing is missed which happened since `since`, nor any of the `newest` records (0: none)
   // that are no details of an operation. `cluster` as for ReadCluster; empty: of all. It may be too early.

@@ -20,6 +20,17 @@ bool IsFull(int code, int system_error) {
   return code == SQLITE_IOERR && (system_error == ENOSPC || system_error == EDQUOT || system_error == EFBIG);
 }
 
+// Texts and blobs are copied.
+int Bind(sqlite3_stmt* statement, int parameter, const SqlValue& value) {
+  if (const auto* const number = std::get_if<int64_t>(&value)) return sqlite3_bind_int64(statement, parameter, *number);
+  if (const auto* const text = std::get_if<absl::string_view>(&value)) {
+    return sqlite3_bind_text64(statement, parameter, text->data(), text->size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  }
+  const absl::string_view blob = std::get<SqlBlob>(value).bytes;
+  // A null pointer would bind NULL; an empty blob is not that.
+  return sqlite3_bind_blob64(statement, parameter, blob.empty() ? "" : blob.data(), blob.size(), SQLITE_TRANSIENT);
+}
+
 constexpr char kReserveName[] = "journal.reserve";
 
 // How long a coordinator that is just ending may still hold the file.
@@ -111,47 +122,10 @@ absl::Status SqliteError(sqlite3* connection, const std::string& path, int code)
   }
 }
 
-absl::StatusOr<SqliteStatement> SqliteStatement::Prepare(sqlite3* connection, const std::string& path,
-                                                         const char* sql) {
-  sqlite3_stmt* statement = nullptr;
-  const int code = sqlite3_prepare_v2(connection, sql, -1, &statement, nullptr);
-  if (code != SQLITE_OK) return SqliteError(connection, path, code);
-  return SqliteStatement(connection, path, statement);
-}
-
-void SqliteStatement::Keep(int code) {
-  if (bind_error_ == SQLITE_OK) bind_error_ = code;
-}
-
-void SqliteStatement::BindInt(int parameter, int64_t value) {
-  Keep(sqlite3_bind_int64(statement_.get(), parameter, value));
-}
-
-void SqliteStatement::BindText(int parameter, absl::string_view value) {
-  Keep(sqlite3_bind_text64(statement_.get(), parameter, value.data(), value.size(), SQLITE_TRANSIENT, SQLITE_UTF8));
-}
-
-void SqliteStatement::BindBlob(int parameter, absl::string_view value) {
-  // A null pointer would bind NULL; an empty blob is not that.
-  Keep(sqlite3_bind_blob64(statement_.get(), parameter, value.empty() ? "" : value.data(), value.size(),
-                           SQLITE_TRANSIENT));
-}
-
-absl::StatusOr<bool> SqliteStatement::Step() {
-  if (bind_error_ != SQLITE_OK) return SqliteError(connection_, *path_, bind_error_);
-  errno = 0;
-  const int code = sqlite3_step(statement_.get());
-  if (code == SQLITE_ROW) return true;
-  if (code == SQLITE_DONE) return false;
-  return SqliteError(connection_, *path_, code);
-}
-
-int64_t SqliteStatement::Int(int column) const { return sqlite3_column_int64(statement_.get(), column); }
-
-absl::string_view SqliteStatement::Bytes(int column) const {
-  const auto* const data = static_cast<const char*>(sqlite3_column_blob(statement_.get(), column));
+absl::string_view SqlRow::Bytes(int column) const {
+  const auto* const data = static_cast<const char*>(sqlite3_column_blob(statement, column));
   if (data == nullptr) return {};
-  return absl::string_view(data, static_cast<std::size_t>(sqlite3_column_bytes(statement_.get(), column)));
+  return absl::string_view(data, static_cast<std::size_t>(sqlite3_column_bytes(statement, column)));
 }
 
 absl::StatusOr<std::unique_ptr<SqliteDatabase>> SqliteDatabase::Open(const std::string& directory) {
@@ -235,8 +209,28 @@ absl::Status SqliteDatabase::BringUpToDate() {
   });
 }
 
-absl::StatusOr<SqliteStatement> SqliteDatabase::Prepare(const char* sql) const {
-  return SqliteStatement::Prepare(connection_.get(), path_, sql);
+absl::Status SqliteDatabase::Query(const char* sql, SqlValues values,
+                                   absl::FunctionRef<absl::StatusOr<bool>(const SqlRow&)> visit) const {
+  sqlite3_stmt* statement = nullptr;
+  int code = sqlite3_prepare_v2(connection_.get(), sql, -1, &statement, nullptr);
+  const SqlitePtr<sqlite3_stmt> owned(statement);
+  int parameter = 0;
+  for (const SqlValue& value : values) {
+    if (code == SQLITE_OK) code = Bind(statement, ++parameter, value);
+  }
+  if (code != SQLITE_OK) return SqliteError(connection_.get(), path_, code);
+  for (;;) {
+    errno = 0;
+    code = sqlite3_step(statement);
+    if (code == SQLITE_DONE) return absl::OkStatus();
+    if (code != SQLITE_ROW) return SqliteError(connection_.get(), path_, code);
+    const absl::StatusOr<bool> goes_on = visit(SqlRow{statement});
+    if (!goes_on.ok() || !*goes_on) return goes_on.status();
+  }
+}
+
+absl::Status SqliteDatabase::Run(const char* sql, SqlValues values) const {
+  return Query(sql, values, [](const SqlRow&) { return true; });
 }
 
 absl::Status SqliteDatabase::Execute(const char* sql) const {
@@ -245,12 +239,14 @@ absl::Status SqliteDatabase::Execute(const char* sql) const {
   return code == SQLITE_OK ? absl::OkStatus() : SqliteError(connection_.get(), path_, code);
 }
 
-absl::StatusOr<int64_t> SqliteDatabase::QueryInt(const char* sql) const {
-  absl::StatusOr<SqliteStatement> statement = Prepare(sql);
-  if (!statement.ok()) return statement.status();
-  const absl::StatusOr<bool> row = statement->Step();
-  if (!row.ok()) return row.status();
-  return *row ? statement->Int(0) : 0;
+absl::StatusOr<int64_t> SqliteDatabase::QueryInt(const char* sql, SqlValues values) const {
+  int64_t first = 0;
+  const absl::Status read = Query(sql, values, [&first](const SqlRow& row) {
+    first = row.Int(0);
+    return false;
+  });
+  if (!read.ok()) return read;
+  return first;
 }
 
 absl::Status SqliteDatabase::Transact(const std::function<absl::Status()>& body) {

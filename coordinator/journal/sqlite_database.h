@@ -7,10 +7,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <initializer_list>
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
@@ -18,7 +21,13 @@
 
 namespace jettyfleet {
 
-// One prepared SQL statement, and SQLite's errors in the project's words.
+struct SqliteClose {
+  void operator()(sqlite3* connection) const { sqlite3_close_v2(connection); }
+  void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
+  void operator()(sqlite3_backup* backup) const { sqlite3_backup_finish(backup); }
+};
+template <typename Object>
+using SqlitePtr = std::unique_ptr<Object, SqliteClose>;
 
 // The connection's last error, of a call before which errno was set to 0, as one line that begins with "journal PATH: "
 // and says what to do. ResourceExhausted: the disk is full (also by quota or file size limit). FailedPrecondition:
@@ -26,37 +35,19 @@ namespace jettyfleet {
 // Unavailable: anything else that the system says.
 absl::Status SqliteError(sqlite3* connection, const std::string& path, int code);
 
-// A value that its user owns for the length of one call; moves, never copies. Errors of Bind are kept for Step.
-class SqliteStatement {
- public:
-  // `connection` and `path` outlive it.
-  static absl::StatusOr<SqliteStatement> Prepare(sqlite3* connection, const std::string& path, const char* sql);
+// A statement's parameters, in their order: integers, texts and blobs.
+struct SqlBlob {
+  absl::string_view bytes;
+};
+using SqlValue = std::variant<int64_t, absl::string_view, SqlBlob>;
+using SqlValues = std::initializer_list<SqlValue>;
 
-  // Parameters count from 1. Texts and blobs are copied.
-  void BindInt(int parameter, int64_t value);
-  void BindText(int parameter, absl::string_view value);
-  void BindBlob(int parameter, absl::string_view value);
-
-  // True: there is a row. False: done.
-  absl::StatusOr<bool> Step();
-
-  // Of the row that Step found. Columns count from 0. Valid until the next Step.
-  int64_t Int(int column) const;
+// A row that a query has found; valid during its visit. Columns count from 0.
+struct SqlRow {
+  int64_t Int(int column) const { return sqlite3_column_int64(statement, column); }
   absl::string_view Bytes(int column) const;
 
- private:
-  struct Finalize {
-    void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
-  };
-
-  SqliteStatement(sqlite3* connection, const std::string& path, sqlite3_stmt* statement)
-      : connection_(connection), path_(&path), statement_(statement) {}
-  void Keep(int code);
-
-  sqlite3* connection_;
-  const std::string* path_;
-  std::unique_ptr<sqlite3_stmt, Finalize> statement_;
-  int bind_error_ = SQLITE_OK;
+  sqlite3_stmt* statement;
 };
 
 // Owned by SqliteDatabase; one thread. The file's blocks are allocated, not sparse; on file systems that compress or
@@ -103,21 +94,21 @@ class SqliteDatabase {
   // undo has freed serves undo alone. kUndo gives up the reserve and tries once more.
   absl::Status Write(RecordUse use, const std::function<absl::Status()>& body);
 
-  absl::StatusOr<SqliteStatement> Prepare(const char* sql) const;
-  // For statements without parameters or rows.
+  // Calls `visit` for each row, until it returns false or an error, which is then the result.
+  absl::Status Query(const char* sql, SqlValues values,
+                     absl::FunctionRef<absl::StatusOr<bool>(const SqlRow&)> visit) const;
+  // For one statement without rows.
+  absl::Status Run(const char* sql, SqlValues values) const;
+  // For any number of statements without parameters or rows.
   absl::Status Execute(const char* sql) const;
-  // The first column of the first row as an integer.
-  absl::StatusOr<int64_t> QueryInt(const char* sql) const;
+  // The first column of the first row as an integer; 0 where there is none.
+  absl::StatusOr<int64_t> QueryInt(const char* sql, SqlValues values = {}) const;
 
   const std::string& path() const { return path_; }
   // For SQLite's own interfaces (backup); it stays this object's.
   sqlite3* connection() const { return connection_.get(); }
 
  private:
-  struct Close {
-    void operator()(sqlite3* connection) const { sqlite3_close_v2(connection); }
-  };
-
   SqliteDatabase(std::string path, ReserveFile reserve) : path_(std::move(path)), reserve_(std::move(reserve)) {}
 
   absl::Status Connect();
@@ -127,7 +118,7 @@ class SqliteDatabase {
 
   const std::string path_;
   ReserveFile reserve_;
-  std::unique_ptr<sqlite3, Close> connection_;
+  SqlitePtr<sqlite3> connection_;
 };
 
 }  // namespace jettyfleet

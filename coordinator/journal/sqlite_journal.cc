@@ -78,116 +78,69 @@ absl::Status SqliteJournal::Append(std::vector<v1::JournalRecord>* records, Reco
 }
 
 absl::Status SqliteJournal::Insert(const v1::JournalRecord& record) const {
-  auto insert = database_->Prepare(
-      "INSERT INTO records (sequence, at_us, cluster, operation_id, kind, crc32, payload) VALUES (?, ?, ?, ?, ?, ?, "
-      "?)");
-  if (!insert.ok()) return insert.status();
   const std::string payload = record.SerializeAsString();
-  insert->BindInt(1, static_cast<int64_t>(record.sequence()));
-  insert->BindInt(2, absl::ToUnixMicros(FromProto(record.at())));
-  insert->BindText(3, record.cluster());
-  insert->BindText(4, record.operation_id());
-  insert->BindText(5, Kind(record)->name());
-  insert->BindInt(6, PayloadChecksum(payload));
-  insert->BindBlob(7, payload);
-  return insert->Step().status();
+  return database_->Run(
+      "INSERT INTO records (sequence, at_us, cluster, operation_id, kind, crc32, payload) VALUES (?, ?, ?, ?, ?, ?, ?)",
+      {static_cast<int64_t>(record.sequence()), absl::ToUnixMicros(FromProto(record.at())), record.cluster(),
+       record.operation_id(), Kind(record)->name(), PayloadChecksum(payload), SqlBlob{payload}});
 }
 
-absl::Status SqliteJournal::Read(uint64_t after, const std::function<bool(const v1::JournalRecord&)>& visit) const {
+absl::Status SqliteJournal::Read(uint64_t after, const Visitor& visit) const {
   // Also keeps cursors from outside within SQLite's signed integers.
   if (after >= last_sequence_) return absl::OkStatus();
-  auto select = database_->Prepare(
-      "SELECT sequence, crc32, payload FROM records WHERE sequence > ? AND sequence <= ? ORDER BY sequence");
-  if (!select.ok()) return select.status();
-  select->BindInt(1, static_cast<int64_t>(after));
-  select->BindInt(2, static_cast<int64_t>(last_sequence_));
-  return Visit(*select, visit);
+  return Visit("SELECT sequence, crc32, payload FROM records WHERE sequence > ? AND sequence <= ? ORDER BY sequence",
+               {static_cast<int64_t>(after), static_cast<int64_t>(last_sequence_)}, visit);
 }
 
-absl::Status SqliteJournal::ReadUnended(const std::function<bool(const v1::JournalRecord&)>& visit) const {
-  auto select = database_->Prepare(kUnended);
-  if (!select.ok()) return select.status();
-  return Visit(*select, visit);
-}
+absl::Status SqliteJournal::ReadUnended(const Visitor& visit) const { return Visit(kUnended, {}, visit); }
 
-absl::Status SqliteJournal::ReadOperation(const std::string& operation_id,
-                                          const std::function<bool(const v1::JournalRecord&)>& visit) const {
+absl::Status SqliteJournal::ReadOperation(const std::string& operation_id, const Visitor& visit) const {
   if (operation_id.empty()) return absl::InvalidArgumentError("the operation's id is empty");
   // The second condition lets SQLite use the partial index.
-  auto select = database_->Prepare(
+  return Visit(
       "SELECT sequence, crc32, payload FROM records WHERE operation_id = ? AND operation_id <> '' AND sequence <= ? "
-      "ORDER BY sequence");
-  if (!select.ok()) return select.status();
-  select->BindText(1, operation_id);
-  select->BindInt(2, static_cast<int64_t>(last_sequence_));
-  return Visit(*select, visit);
+      "ORDER BY sequence",
+      {operation_id, static_cast<int64_t>(last_sequence_)}, visit);
 }
 
-absl::Status SqliteJournal::ReadCluster(const std::string& cluster, uint64_t after,
-                                        const std::function<bool(const v1::JournalRecord&)>& visit) const {
+absl::Status SqliteJournal::ReadCluster(const std::string& cluster, uint64_t after, const Visitor& visit) const {
   if (after >= last_sequence_) return absl::OkStatus();
   // Two walks through the index, merged; one with `IN` would be sorted first.
-  auto select = database_->Prepare(
+  return Visit(
       "SELECT sequence, crc32, payload FROM records WHERE cluster = ?1 AND sequence > ?2 AND sequence <= ?3 "
       "UNION ALL "
       "SELECT sequence, crc32, payload FROM records WHERE cluster = '' AND sequence > ?2 AND sequence <= ?3 "
-      "ORDER BY sequence");
-  if (!select.ok()) return select.status();
-  select->BindText(1, cluster);
-  select->BindInt(2, static_cast<int64_t>(after));
-  select->BindInt(3, static_cast<int64_t>(last_sequence_));
-  return Visit(*select, visit);
+      "ORDER BY sequence",
+      {cluster, static_cast<int64_t>(after), static_cast<int64_t>(last_sequence_)}, visit);
 }
 
-absl::Status SqliteJournal::ReadBeginnings(const std::string& cluster, uint64_t before,
-                                           const std::function<bool(const v1::JournalRecord&)>& visit) const {
+absl::Status SqliteJournal::ReadBeginnings(const std::string& cluster, uint64_t before, const Visitor& visit) const {
   const uint64_t end = before == 0 || before > last_sequence_ ? last_sequence_ + 1 : before;
-  auto select = database_->Prepare(
+  return Visit(
       "SELECT sequence, crc32, payload FROM records WHERE kind = 'operation_began' AND sequence < ?1 "
-      "AND (?2 = '' OR cluster = ?2) ORDER BY sequence DESC");
-  if (!select.ok()) return select.status();
-  select->BindInt(1, static_cast<int64_t>(end));
-  select->BindText(2, cluster);
-  return Visit(*select, visit);
+      "AND (?2 = '' OR cluster = ?2) ORDER BY sequence DESC",
+      {static_cast<int64_t>(end), cluster}, visit);
 }
 
 uint64_t SqliteJournal::Before(const std::string& cluster, uint32_t newest, absl::Time since) const {
   if (newest == 0) {
-    return Place("SELECT sequence FROM records WHERE at_us < ?1 ORDER BY sequence DESC LIMIT 1",
-                 [since](SqliteStatement& select) { select.BindInt(1, absl::ToUnixMicros(since)); });
+    const char* const sql = "SELECT sequence FROM records WHERE at_us < ?1 ORDER BY sequence DESC LIMIT 1";
+    return static_cast<uint64_t>(database_->QueryInt(sql, {absl::ToUnixMicros(since)}).value_or(0));
   }
   // Of a cluster its own records are counted, by their index; those that are about none only add to them.
   const std::string of = cluster.empty() ? "?1 = ''" : "cluster = ?1";
-  return Place(absl::StrCat("SELECT sequence FROM records WHERE ", of, " AND kind NOT IN (", kDetails,
-                            ") ORDER BY sequence DESC LIMIT 1 OFFSET ?2"),
-               [&](SqliteStatement& select) {
-                 select.BindText(1, cluster);
-                 select.BindInt(2, newest);
-               });
+  const std::string sql = absl::StrCat("SELECT sequence FROM records WHERE ", of, " AND kind NOT IN (", kDetails,
+                                       ") ORDER BY sequence DESC LIMIT 1 OFFSET ?2");
+  return static_cast<uint64_t>(database_->QueryInt(sql.c_str(), {cluster, int64_t{newest}}).value_or(0));
 }
 
-uint64_t SqliteJournal::Place(const std::string& sql, absl::FunctionRef<void(SqliteStatement&)> bind) const {
-  auto select = database_->Prepare(sql.c_str());
-  if (!select.ok()) return 0;
-  bind(*select);
-  const absl::StatusOr<bool> row = select->Step();
-  return row.ok() && *row ? static_cast<uint64_t>(select->Int(0)) : 0;
-}
-
-absl::Status SqliteJournal::Visit(SqliteStatement& select,
-                                  const std::function<bool(const v1::JournalRecord&)>& visit) const {
-  for (;;) {
-    const absl::StatusOr<bool> row = select.Step();
-    if (!row.ok()) return row.status();
-    if (!*row) return absl::OkStatus();
-    const int64_t sequence = select.Int(0);
-    const absl::StatusOr<v1::JournalRecord> record = DecodePayload(sequence, select.Int(1), select.Bytes(2));
-    if (!record.ok()) {
-      return absl::Status(record.status().code(), absl::StrCat("journal ", database_->path(), ": record ", sequence,
-                                                               " ", record.status().message()));
-    }
-    if (!visit(*record)) return absl::OkStatus();
-  }
+absl::Status SqliteJournal::Visit(const char* sql, SqlValues values, const Visitor& visit) const {
+  return database_->Query(sql, values, [&](const SqlRow& row) -> absl::StatusOr<bool> {
+    const absl::StatusOr<v1::JournalRecord> record = DecodePayload(row.Int(0), row.Int(1), row.Bytes(2));
+    if (record.ok()) return visit(*record);
+    return absl::Status(record.status().code(), absl::StrCat("journal ", database_->path(), ": record ", row.Int(0),
+                                                             " ", record.status().message()));
+  });
 }
 
 }  // namespace jettyfleet

@@ -8,11 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "absl/functional/function_ref.h"
 #include "common/clock.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/sqlite_database.h"
-#include "coordinator/journal/sqlite_history_store.h"
 #include "coordinator/journal/sqlite_stores.h"
 #include "coordinator/journal/stores.h"
 
@@ -33,16 +31,13 @@ class SqliteJournal final : public Journal {
   // Also InvalidArgument: a record without a kind, or larger than kLargestRecordBytes.
   absl::Status Append(std::vector<v1::JournalRecord>* records, RecordUse use) override;
   // `visit` may append; what it appends is not visited.
-  absl::Status Read(uint64_t after, const std::function<bool(const v1::JournalRecord&)>& visit) const override;
+  absl::Status Read(uint64_t after, const Visitor& visit) const override;
   // Those alone, without a look at what is about no operation.
-  absl::Status ReadUnended(const std::function<bool(const v1::JournalRecord&)>& visit) const override;
+  absl::Status ReadUnended(const Visitor& visit) const override;
   // InvalidArgument: the id is empty.
-  absl::Status ReadOperation(const std::string& operation_id,
-                             const std::function<bool(const v1::JournalRecord&)>& visit) const override;
-  absl::Status ReadCluster(const std::string& cluster, uint64_t after,
-                           const std::function<bool(const v1::JournalRecord&)>& visit) const override;
-  absl::Status ReadBeginnings(const std::string& cluster, uint64_t before,
-                              const std::function<bool(const v1::JournalRecord&)>& visit) const override;
+  absl::Status ReadOperation(const std::string& operation_id, const Visitor& visit) const override;
+  absl::Status ReadCluster(const std::string& cluster, uint64_t after, const Visitor& visit) const override;
+  absl::Status ReadBeginnings(const std::string& cluster, uint64_t before, const Visitor& visit) const override;
   uint64_t Before(const std::string& cluster, uint32_t newest, absl::Time since) const override;
   uint64_t LastSequence() const override { return last_sequence_; }
 
@@ -60,10 +55,8 @@ class SqliteJournal final : public Journal {
         notes_(*database_),
         last_sequence_(last_sequence) {}
 
-  // The sequence that the statement finds; 0: none.
-  uint64_t Place(const std::string& sql, absl::FunctionRef<void(SqliteStatement&)> bind) const;
   absl::Status Insert(const v1::JournalRecord& record) const;
-  absl::Status Visit(SqliteStatement& select, const std::function<bool(const v1::JournalRecord&)>& visit) const;
+  absl::Status Visit(const char* sql, SqlValues values, const Visitor& visit) const;
 
   const std::unique_ptr<SqliteDatabase> database_;
   SqliteFleetStore store_;

@@ -1,4 +1,4 @@
-// The fleet store and the note store in the journal's SQLite file.
+// The fleet store, the note store and the history store in the journal's SQLite file.
 #ifndef JETTYFLEET_COORDINATOR_JOURNAL_SQLITE_STORES_H_
 #define JETTYFLEET_COORDINATOR_JOURNAL_SQLITE_STORES_H_
 
@@ -46,9 +46,23 @@ class SqliteNoteStore final : public NoteStore {
   absl::StatusOr<std::map<std::string, std::string>> All(const std::string& prefix) override;
 
  private:
-  absl::Status Replace(const std::string& key, const std::string& value);
-  absl::Status Delete(const std::string& key);
+  SqliteDatabase& database_;
+};
 
+// Owned by SqliteJournal, as is `database`.
+class SqliteHistoryStore final : public HistoryStore {
+ public:
+  explicit SqliteHistoryStore(SqliteDatabase& database) : database_(database) {}
+
+  absl::Status StoreSeconds(const std::string& operation_id, const std::vector<v1::TrafficSecond>& seconds) override;
+  absl::StatusOr<std::vector<v1::TrafficSecond>> FindSeconds(const std::string& operation_id) override;
+  absl::StatusOr<std::vector<KeptOperation>> Operations() override;
+  absl::Status Remove(const std::vector<std::string>& operation_ids) override;
+  absl::StatusOr<int> RemoveEvents(absl::Time before, int most) override;
+  absl::StatusOr<absl::Time> CountedUntil() override;
+  absl::Status SetCountedUntil(absl::Time time) override;
+
+ private:
   SqliteDatabase& database_;
 };
 

@@ -12,6 +12,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
 #include "absl/time/time.h"
 #include "proto/description.pb.h"
 #include "proto/operation.pb.h"
@@ -73,6 +74,20 @@ class NoteStore {
   virtual absl::Status RemoveAll(const std::string& prefix) = 0;
   // Those whose keys begin with `prefix`, by what follows it.
   virtual absl::StatusOr<std::map<std::string, std::string>> All(const std::string& prefix) = 0;
+
+  // The value of one key; nullopt: there is none.
+  absl::StatusOr<std::optional<std::string>> Get(const std::string& key) {
+    const auto found = All(key);
+    if (!found.ok()) return found.status();
+    return found->contains("") ? std::optional<std::string>(found->at("")) : std::nullopt;
+  }
+  // The value of one key as a number; nullopt also where it is none.
+  absl::StatusOr<std::optional<int64_t>> GetInt(const std::string& key) {
+    const auto text = Get(key);
+    if (!text.ok()) return text.status();
+    int64_t number = 0;
+    return absl::SimpleAtoi(text->value_or(""), &number) ? std::optional<int64_t>(number) : std::nullopt;
+  }
 };
 
 // What is kept of operations beside their records, and which operations are kept at all.

@@ -1,7 +1,6 @@
 #include "coordinator/metrics/exposition.h"
 
 #include <initializer_list>
-#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -83,14 +82,20 @@ void AddClusters(const MetricsInput& input, std::string* out) {
   }
 }
 
-void AddNodes(const MetricsInput& input, std::string* out) {
-  Metric serving(out, "jettyfleet_node_serving", "gauge", "1 if Jetty serves on the node as described.");
+// One series for each node that has not left its cluster.
+void AddEachNode(const MetricsInput& input, Metric* metric, double (*value)(const ClusterView&, const HostView&)) {
   for (const auto& [name, view] : input.clusters) {
     for (const auto& [node, host] : view.nodes) {
-      if (HasLeft(view, node)) continue;
-      serving.Add({{"cluster", name}, {"node", node}}, StateOf(view, host) == NodeState::kServing ? 1 : 0);
+      if (!HasLeft(view, node)) metric->Add({{"cluster", name}, {"node", node}}, value(view, host));
     }
   }
+}
+
+void AddNodes(const MetricsInput& input, std::string* out) {
+  Metric serving(out, "jettyfleet_node_serving", "gauge", "1 if Jetty serves on the node as described.");
+  AddEachNode(input, &serving, [](const ClusterView& view, const HostView& host) {
+    return StateOf(view, host) == NodeState::kServing ? 1.0 : 0.0;
+  });
   Metric held(out, "jettyfleet_node_held_out", "gauge",
               "1 while an operation keeps the node out of service as planned.");
   for (const auto& [name, view] : input.clusters) {
@@ -100,29 +105,18 @@ void AddNodes(const MetricsInput& input, std::string* out) {
     }
   }
   Metric reboots(out, "jettyfleet_node_reboot_due", "gauge", "1 if the node waits for a reboot after updates.");
-  for (const auto& [name, view] : input.clusters) {
-    for (const auto& [node, host] : view.nodes) {
-      if (HasLeft(view, node)) continue;
-      reboots.Add({{"cluster", name}, {"node", node}}, host.report.patches().reboot_due() == v1::ANSWER_YES ? 1 : 0);
-    }
-  }
+  AddEachNode(input, &reboots, [](const ClusterView&, const HostView& host) {
+    return host.report.patches().reboot_due() == v1::ANSWER_YES ? 1.0 : 0.0;
+  });
   Metric connected(out, "jettyfleet_agent_connected", "gauge", "1 if the host's agent is connected.");
-  for (const auto& [name, view] : input.clusters) {
-    for (const auto& [node, host] : view.nodes) {
-      if (!HasLeft(view, node)) connected.Add({{"cluster", name}, {"node", node}}, host.connected ? 1 : 0);
-    }
-  }
+  AddEachNode(input, &connected, [](const ClusterView&, const HostView& host) { return host.connected ? 1.0 : 0.0; });
   for (const auto& [name, host] : input.load_balancers)
     connected.Add({{"cluster", ""}, {"node", name}}, host.connected ? 1 : 0);
   Metric certificates(out, "jettyfleet_certificate_expiry_timestamp_seconds", "gauge",
                       "When the certificate expires; 0 if unknown. The coordinator's own has no node.");
   certificates.Add({{"cluster", ""}, {"node", ""}}, Seconds(input.certificate_ends_at));
-  for (const auto& [name, view] : input.clusters) {
-    for (const auto& [node, host] : view.nodes) {
-      if (HasLeft(view, node)) continue;
-      certificates.Add({{"cluster", name}, {"node", node}}, Seconds(host.certificate_ends_at));
-    }
-  }
+  AddEachNode(input, &certificates,
+              [](const ClusterView&, const HostView& host) { return Seconds(host.certificate_ends_at); });
   for (const auto& [name, host] : input.load_balancers) {
     certificates.Add({{"cluster", ""}, {"node", name}}, Seconds(host.certificate_ends_at));
   }

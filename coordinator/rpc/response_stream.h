@@ -10,8 +10,10 @@
 #include <memory>
 #include <utility>
 
+#include "absl/status/status.h"
 #include "common/mutex.h"
 #include "common/tls/caller.h"
+#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 
@@ -20,7 +22,7 @@ template <typename Response>
 class ResponseStream final : public grpc::ServerWriteReactor<Response> {
  public:
   // `on_written`, where it is given, is called on gRPC's threads whenever one response has gone out and more may
-  // follow; it must not call back. For writers that keep few in the queue.
+  // follow; it may write. For writers that keep few in the queue.
   static std::shared_ptr<ResponseStream> Make(std::function<void()> on_written = nullptr) {
     std::shared_ptr<ResponseStream> stream(new ResponseStream(std::move(on_written)));
     stream->self_ = stream;
@@ -47,19 +49,19 @@ class ResponseStream final : public grpc::ServerWriteReactor<Response> {
         return;
       }
     }
-    Close(grpc::Status(grpc::StatusCode::RESOURCE_EXHAUSTED, "the client reads too slowly; ask again"));
+    Close(absl::ResourceExhaustedError("the client reads too slowly; ask again"));
   }
 
   // Ends the stream after what has been written.
-  void Close(const grpc::Status& status) {
+  void Close(const absl::Status& status) {
     {
       const MutexLock lock(mutex_);
       if (closing_) return;
       closing_ = true;
-      end_ = status;
+      end_ = ToGrpc(status);
       if (!queue_.empty()) return;
     }
-    this->Finish(status);
+    this->Finish(ToGrpc(status));
   }
 
   // The client is gone, or the stream has been closed: writing is pointless.
@@ -72,6 +74,7 @@ class ResponseStream final : public grpc::ServerWriteReactor<Response> {
   }
 
   void OnWriteDone(bool ok) override {
+    bool more_may_follow = false;
     {
       const MutexLock lock(mutex_);
       if (ok) {
@@ -82,17 +85,16 @@ class ResponseStream final : public grpc::ServerWriteReactor<Response> {
         closing_ = true;
       }
       if (!queue_.empty()) this->StartWrite(&queue_.front());
-      if (!queue_.empty() || !closing_) {
-        if (!closing_ && on_written_ != nullptr) on_written_();
-        return;
-      }
+      if (!queue_.empty() && closing_) return;
+      more_may_follow = !closing_;
     }
-    this->Finish(end_);
+    if (!more_may_follow) return this->Finish(end_);
+    if (on_written_ != nullptr) on_written_();
   }
 
   void OnCancel() override {
     over_ = true;
-    Close(grpc::Status::CANCELLED);
+    Close(absl::CancelledError());
   }
 
   void OnDone() override {

@@ -4,7 +4,6 @@
 
 #include "common/tls/caller.h"
 #include "coordinator/core/core_loop.h"
-#include "coordinator/rpc/grpc_status.h"
 #include "coordinator/server/agent/agent_session.h"
 #include "proto/agent_service.grpc.pb.h"
 
@@ -18,9 +17,7 @@ class AgentService final : public v1::AgentService::CallbackService {
 
   grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage>* Session(
       grpc::CallbackServerContext* context) override {
-    absl::StatusOr<Caller> caller = gate_.AdmitStream(*context, "Session");
-    return caller.ok() ? AgentSession::Begin(core_, handler_, *std::move(caller))
-                       : AgentSession::Refuse(core_, handler_, ToGrpc(caller.status()));
+    return AgentSession::Begin(core_, handler_, gate_.AdmitStream(*context, "Session"));
   }
 
  private:

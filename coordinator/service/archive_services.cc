@@ -56,12 +56,12 @@ class Feed : public std::enable_shared_from_this<Feed> {
           chunks_->Read(source_.file->get(), sha256_, offset_, wanted, std::exchange(told_size_, 0));
       if (!chunk.ok()) {
         ended_ = true;
-        return stream->Close(ToGrpc(chunk.status()));
+        return stream->Close(chunk.status());
       }
       offset_ += wanted;
       stream->Write(*std::move(chunk));
       ended_ = offset_ == source_.size;
-      if (ended_) stream->Close(grpc::Status::OK);
+      if (ended_) stream->Close(absl::OkStatus());
     }
   }
 
@@ -92,8 +92,11 @@ using google::protobuf::io::CodedOutputStream;
 // A tag and a number, twice.
 constexpr std::size_t kLongestHead = 2 * (5 + 10);
 
-absl::Status MayPush(RequestJudge* judge, const Identity& who, const std::string& archive) {
-  return judge == nullptr ? absl::OkStatus() : judge->MayPush(who, archive);
+template <typename Response>
+absl::Status TakeInto(absl::StatusOr<Response> found, Response* response) {
+  if (!found.ok()) return found.status();
+  *response = *std::move(found);
+  return absl::OkStatus();
 }
 
 // Owned by itself until gRPC is done with it. One chunk is in memory at a time: the next is read when this one is
@@ -146,7 +149,7 @@ void PushStream::Take() {
   if (push_ == nullptr && !chunk_.has_header()) {
     taken = absl::InvalidArgumentError("the first message of a push is its header");
   } else if (push_ == nullptr) {
-    taken = MayPush(judge_, who_, chunk_.header().name());
+    taken = judge_ == nullptr ? absl::OkStatus() : judge_->MayPush(who_, chunk_.header().name());
     if (taken.ok()) {
       absl::StatusOr<std::shared_ptr<ArchivePush>> begun = desk_.BeginPush(chunk_.header(), DescribeIdentity(who_));
       taken = begun.status();
@@ -168,22 +171,13 @@ void PushStream::Take() {
 void PushStream::End() {
   if (push_ == nullptr) return Finish({grpc::StatusCode::INVALID_ARGUMENT, "the push has no header"});
   desk_.FinishPush(std::move(push_), [this, self = self_](absl::StatusOr<v1::PushArchiveResponse> named) {
-    const absl::Status status = named.status();
-    if (status.ok()) *response_ = *std::move(named);
-    Finish(ToGrpc(status));
+    Finish(ToGrpc(TakeInto(std::move(named), response_)));
   });
 }
 
 void PushStream::OnDone() {
   if (open_ != nullptr) open_->Close();
   const std::shared_ptr<PushStream> last = std::move(self_);
-}
-
-template <typename Response, typename Finish>
-void FinishWith(absl::StatusOr<Response> found, Response* response, const Finish& finish) {
-  const absl::Status status = found.status();
-  if (status.ok()) *response = *std::move(found);
-  finish(ToGrpc(status));
 }
 
 }  // namespace
@@ -210,12 +204,12 @@ grpc::ServerWriteReactor<grpc::ByteBuffer>* FetchService::FetchArchive(grpc::Cal
         absl::StrCat("the coordinator is already sending archives to ", kMostFetches, " agents; try again"));
   }
   if (!may.ok()) {
-    stream->Close(ToGrpc(may));
+    stream->Close(may);
     return stream.get();
   }
   desk_.loop().Post([this, request = *wanted, cluster = caller->identity.cluster, stream, feed] {
     desk_.OpenFetch(request, cluster, [this, request, stream, feed](absl::StatusOr<ArchiveSource> opened) {
-      if (!opened.ok()) return stream->Close(ToGrpc(opened.status()));
+      if (!opened.ok()) return stream->Close(opened.status());
       feed->Begin(*std::move(opened), request, SharedChunks());
     });
   });
@@ -259,9 +253,9 @@ absl::StatusOr<grpc::ByteBuffer> RecentChunks::Read(int fd, const std::string& s
 grpc::ServerUnaryReactor* ArchiveService::PreparePush(grpc::CallbackServerContext* context,
                                                       const v1::PreparePushRequest* request,
                                                       v1::PreparePushResponse* response) {
-  return Unary(context, "PreparePush", request, nullptr, [this, request, response](const std::string&, const auto& finish) {
-    desk_.PreparePush(*request, [response, finish](absl::StatusOr<v1::PreparePushResponse> found) {
-      FinishWith(std::move(found), response, finish);
+  return Unary(context, "PreparePush", request, nullptr, [=, this](const Call& call) {
+    desk_.PreparePush(*request, [=](absl::StatusOr<v1::PreparePushResponse> found) {
+      call.finish(TakeInto(std::move(found), response));
     });
   });
 }
@@ -274,17 +268,17 @@ grpc::ServerReadReactor<v1::PushChunk>* ArchiveService::PushArchive(grpc::Callba
 grpc::ServerUnaryReactor* ArchiveService::ListArchives(grpc::CallbackServerContext* context,
                                                        const v1::ListArchivesRequest* request,
                                                        v1::ListArchivesResponse* response) {
-  return Unary(context, "ListArchives", request, nullptr, [this, request, response](const std::string&, const auto& finish) {
-    FinishWith(absl::StatusOr<v1::ListArchivesResponse>(desk_.List(*request)), response, finish);
+  return UnaryNow(context, "ListArchives", request, nullptr, [=, this](const std::string&) {
+    *response = desk_.List(*request);
+    return absl::OkStatus();
   });
 }
 
 grpc::ServerUnaryReactor* ArchiveService::RemoveArchive(grpc::CallbackServerContext* context,
                                                         const v1::RemoveArchiveRequest* request,
                                                         v1::RemoveArchiveResponse* response) {
-  return Unary(context, "RemoveArchive", request, nullptr, [this, request, response](const std::string& who, const auto& finish) {
-    FinishWith(desk_.Remove(*request, who), response, finish);
-  });
+  return UnaryNow(context, "RemoveArchive", request, nullptr,
+                  [=, this](const std::string& who) { return TakeInto(desk_.Remove(*request, who), response); });
 }
 
 }  // namespace jettyfleet

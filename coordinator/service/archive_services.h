@@ -82,14 +82,13 @@ class ArchiveService final : public v1::ArchiveService::CallbackService, CallHan
  public:
   ArchiveService(CallerGate& gate, ArchiveDesk& desk) : CallHandling(desk.loop(), gate), desk_(desk) {}
 
-  grpc::ServerUnaryReactor* PreparePush(grpc::CallbackServerContext* context, const v1::PreparePushRequest* request,
-                                        v1::PreparePushResponse* response) override;
-  grpc::ServerReadReactor<v1::PushChunk>* PushArchive(grpc::CallbackServerContext* context,
-                                                      v1::PushArchiveResponse* response) override;
-  grpc::ServerUnaryReactor* ListArchives(grpc::CallbackServerContext* context, const v1::ListArchivesRequest* request,
-                                         v1::ListArchivesResponse* response) override;
-  grpc::ServerUnaryReactor* RemoveArchive(grpc::CallbackServerContext* context, const v1::RemoveArchiveRequest* request,
-                                          v1::RemoveArchiveResponse* response) override;
+  Reactor* PreparePush(Context* context, const v1::PreparePushRequest* request,
+                       v1::PreparePushResponse* response) override;
+  grpc::ServerReadReactor<v1::PushChunk>* PushArchive(Context* context, v1::PushArchiveResponse* response) override;
+  Reactor* ListArchives(Context* context, const v1::ListArchivesRequest* request,
+                        v1::ListArchivesResponse* response) override;
+  Reactor* RemoveArchive(Context* context, const v1::RemoveArchiveRequest* request,
+                         v1::RemoveArchiveResponse* response) override;
 
  private:
   ArchiveDesk& desk_;

@@ -2,19 +2,16 @@
 
 #include <unistd.h>
 
-#include <atomic>
+#include <algorithm>
 #include <cerrno>
 #include <cstdint>
 #include <cstring>
-#include <memory>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "common/identity.h"
-#include "common/mutex.h"
 #include "common/proto_time.h"
 #include "coordinator/backup/snapshot_copy.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -25,10 +22,11 @@ class CheckCall final : public grpc::ServerUnaryReactor {
   CheckCall(CoreLoop& core, CheckDesk& checks) : core_(core), checks_(checks) {}
 
   // Core thread, once, before anything that OnCancel posts.
-  void Run(const std::string& cluster, const v1::CheckRequest& request, v1::CheckReport* response) {
+  void Run(const std::string& cluster, const v1::CheckRequest& request, v1::CheckReport* response,
+           CheckDesk::Done done) {
     // gRPC may be done with this call before Check returns.
     const std::shared_ptr<uint64_t> caller = caller_;
-    *caller = checks_.Check(cluster, request, response, [this](const grpc::Status& status) { Finish(status); });
+    *caller = checks_.Check(cluster, request, response, std::move(done));
   }
 
   void OnCancel() override {
@@ -43,211 +41,218 @@ class CheckCall final : public grpc::ServerUnaryReactor {
   const std::shared_ptr<uint64_t> caller_ = std::make_shared<uint64_t>(0);  // core thread
 };
 
-// One call. Owned by itself until gRPC is done with it, and until then by the desk's callback.
-class BackupStream final : public grpc::ServerWriteReactor<v1::BackupPart> {
- public:
-  // `open`: what the door knows this call by.
-  static std::shared_ptr<BackupStream> Make(std::shared_ptr<OpenCall> open) {
-    std::shared_ptr<BackupStream> stream(new BackupStream(std::move(open)));
-    stream->self_ = stream;
-    return stream;
-  }
-
-  bool cancelled() const { return cancelled_; }
-
-  // Once, unless the call was refused.
-  void Send(std::shared_ptr<BackupFile> file) {
-    {
-      const MutexLock lock(mutex_);
-      if (ended_) return;
-      file_ = std::move(file);
-    }
-    WriteNext();
-  }
-
-  // In the place of Send.
-  void Refuse(const grpc::Status& why) {
-    {
-      const MutexLock lock(mutex_);
-      if (std::exchange(ended_, true)) return;
-    }
-    Finish(why);
-  }
-
-  void OnWriteDone(bool ok) override {
-    if (!ok) return Finish(grpc::Status::CANCELLED);
-    if (part_.has_summary()) return Finish(grpc::Status::OK);
-    WriteNext();
-  }
-
-  void OnCancel() override {
-    cancelled_ = true;
-    {
-      const MutexLock lock(mutex_);
-      // What is being written ends it.
-      if (file_ != nullptr || std::exchange(ended_, true)) return;
-    }
-    Finish(grpc::Status::CANCELLED);
-  }
-
-  void OnDone() override {
-    if (open_ != nullptr) open_->Close();
-    const std::shared_ptr<BackupStream> last = std::move(self_);
-  }
-
- private:
-  explicit BackupStream(std::shared_ptr<OpenCall> open) : open_(std::move(open)) {}
-
-  // One piece after the other, each when the one before has left: a slow client costs no memory.
+// Reads a backup into a stream, which owns it. One piece after the other, each when the one before has left: a slow
+// client costs no memory.
+struct BackupFeed {
   void WriteNext() {
-    std::string* const bytes = part_.mutable_bytes();
+    const auto out = stream.lock();
+    if (is_sent) return out->Close(absl::OkStatus());
+    v1::BackupPart part;
+    std::string* const bytes = part.mutable_bytes();
     bytes->resize(kPieceBytes);
     ssize_t got = -1;
     do {
-      got = read(file_->fd.get(), bytes->data(), bytes->size());
+      got = read(file->fd.get(), bytes->data(), bytes->size());
     } while (got < 0 && errno == EINTR);
-    if (got < 0) {
-      return Finish({grpc::StatusCode::UNAVAILABLE, absl::StrCat("the backup cannot be read: ", std::strerror(errno))});
-    }
+    if (got < 0)
+      return out->Close(absl::UnavailableError(absl::StrCat("the backup cannot be read: ", std::strerror(errno))));
     bytes->resize(static_cast<std::size_t>(got));
-    if (got == 0) *part_.mutable_summary() = file_->summary;
-    StartWrite(&part_);
+    is_sent = got == 0;
+    if (is_sent) *part.mutable_summary() = file->summary;
+    out->Write(std::move(part));
   }
 
-  const std::shared_ptr<OpenCall> open_;
-  std::shared_ptr<BackupStream> self_;
-  std::atomic<bool> cancelled_{false};
-  Mutex mutex_;
-  bool ended_ ABSL_GUARDED_BY(mutex_) = false;  // before there was a file
-  std::shared_ptr<BackupFile> file_;            // set once, with the mutex held
-  v1::BackupPart part_;  // being written
+  std::weak_ptr<ResponseStream<v1::BackupPart>> stream;
+  std::shared_ptr<BackupFile> file;
+  bool is_sent = false;
+};
+
+class RouteService final : public DeskService<v1::RouteService> {
+ public:
+  using DeskService::DeskService;
+
+  Reactor* ShowRoute(Context* context, const v1::RouteShowRequest* request, v1::RouteShowResponse* response) override {
+    return Unary(context, "ShowRoute", request, response, [=, this](const Call& call) {
+      std::string cluster;
+      const absl::Status named = Name(request->cluster(), &cluster);
+      named.ok() ? desks_.routes.Show(cluster, response, call.finish) : call.finish(named);
+    });
+  }
+
+  Writer<v1::RouteProgress>* ApplyRoute(Context* context, const v1::RouteApplyRequest* request) override {
+    return Route(context, "ApplyRoute", *request, &RouteDesk::Apply);
+  }
+
+  Writer<v1::RouteProgress>* DrainNode(Context* context, const v1::RouteDrainRequest* request) override {
+    return Route(context, "DrainNode", *request, &RouteDesk::Drain);
+  }
+
+  Writer<v1::RouteProgress>* RestoreNode(Context* context, const v1::RouteRestoreRequest* request) override {
+    return Route(context, "RestoreNode", *request, &RouteDesk::Restore);
+  }
+
+  Writer<v1::RouteProgress>* ShiftTraffic(Context* context, const v1::RouteShiftRequest* request) override {
+    return Route(context, "ShiftTraffic", *request, &RouteDesk::Shift);
+  }
+
+ private:
+  // Admits the caller, bounds what it said, and has the desk begin `change(desk, request, caller)` on the core.
+  template <typename Request>
+  Writer<v1::RouteProgress>* Route(Context* context, const char* method, const Request& asked,
+                                   void (RouteDesk::*change)(const Request&, const RouteDesk::Caller&)) {
+    const auto answer = [this, change](const Request& request, const std::string& who, const auto& stream) {
+      const absl::Status bounded = CheckTexts({&request.request_id(), &request.cluster()}, {&request.why()});
+      if (!bounded.ok()) return stream->Close(bounded);
+      if (request.why().empty()) {
+        return stream->Close(absl::InvalidArgumentError("the request has no reason; give one with --why"));
+      }
+      std::string cluster;
+      if (const absl::Status named = Name(request.cluster(), &cluster); !named.ok()) return stream->Close(named);
+      (desks_.routes.*change)(request, {cluster, who, request.why(), stream});
+    };
+    return Streaming<v1::RouteProgress>(context, method, asked, answer);
+  }
+};
+
+class AccessService final : public DeskService<v1::AccessService> {
+ public:
+  using DeskService::DeskService;
+
+  Reactor* DenyCertificates(Context* context, const v1::DenyCertificatesRequest* request,
+                            v1::DenyCertificatesResponse* response) override {
+    return UnaryNow(context, "DenyCertificates", request, response,
+                    [=, this](const std::string&) { return desks_.access.Deny(*request, response); });
+  }
+
+  Reactor* TestAccess(Context* context, const v1::TestAccessRequest* request,
+                      v1::TestAccessResponse* response) override {
+    return UnaryNow(context, "TestAccess", request, response, [=, this](const std::string& who) {
+      desks_.judge.Test(who, *request, response);
+      return absl::OkStatus();
+    });
+  }
+};
+
+class YearService final : public DeskService<v1::YearService> {
+ public:
+  using DeskService::DeskService;
+
+  Writer<v1::ReadYearResponse>* ReadYear(Context* context, const v1::ReadYearRequest* asked) override {
+    const auto answer = [this](const auto& request, const std::string&, const auto& stream) {
+      desks_.years.Read(request, stream);
+    };
+    return Streaming<v1::ReadYearResponse>(context, "ReadYear", *asked, answer);
+  }
+};
+
+class PageService final : public DeskService<v1::PageService> {
+ public:
+  using DeskService::DeskService;
+
+  Reactor* OpenPage(Context* context, const v1::OpenPageRequest*, v1::OpenPageResponse* response) override {
+    return Unary(context, "OpenPage", nullptr, nullptr, [=, this](const Call& call) {
+      desks_.where_page_is(response);
+      if (response->port() == 0) {
+        return call.finish(absl::FailedPreconditionError(
+            "the web interface is not enabled; set page = ADDRESS:PORT in the coordinator's coordinator.conf "
+            "and restart it"));
+      }
+      v1::PageHolder holder;
+      holder.set_who(call.who);
+      holder.set_serial(call.caller.serial);
+      *holder.mutable_ends_at() = ToProto(std::min(call.caller.ends_at, absl::Now() + kLongestSession));
+      const absl::StatusOr<std::string> word = desks_.pages.Invite(holder);
+      if (!word.ok()) return call.finish(word.status());
+      response->set_path(absl::StrCat("/sign-in?word=", *word));
+      *response->mutable_until() = ToProto(absl::Now() + kInvitation);
+      call.finish(absl::OkStatus());
+    });
+  }
+};
+
+class CheckService final : public DeskService<v1::CheckService> {
+ public:
+  using DeskService::DeskService;
+
+  Reactor* Check(Context* context, const v1::CheckRequest* request, v1::CheckReport* response) override {
+    auto* const reactor = new CheckCall(core_, desks_.checks);
+    const auto answer = [=, this](const Call& call) {
+      std::string cluster;
+      const absl::Status named = Name(request->cluster(), &cluster);
+      named.ok() ? reactor->Run(cluster, *request, response, call.finish) : call.finish(named);
+    };
+    return Unary(context, "Check", request, nullptr, answer, reactor);
+  }
+
+  Reactor* ListChecks(Context* context, const v1::ListChecksRequest*, v1::ListChecksResponse* response) override {
+    return UnaryNow(context, "ListChecks", nullptr, nullptr, [=, this](const std::string&) {
+      *response = desks_.list_checks();
+      return absl::OkStatus();
+    });
+  }
+};
+
+class StandbyService final : public DeskService<v1::StandbyService> {
+ public:
+  using DeskService::DeskService;
+
+  Reactor* GetCoordinatorHosts(Context* context, const v1::GetCoordinatorHostsRequest* request,
+                               v1::GetCoordinatorHostsResponse* response) override {
+    return UnaryNow(context, "GetCoordinatorHosts", request, response, [=, this](const std::string&) {
+      *response = desks_.standbys.Describe();
+      return absl::OkStatus();
+    });
+  }
+
+  Reactor* StartTakeover(Context* context, const v1::StartTakeoverRequest* request,
+                         v1::StartTakeoverResponse* response) override {
+    return Unary(context, "StartTakeover", request, response, [=, this](const Call& call) {
+      const absl::Status bounded = CheckTexts({&request->request_id()}, {&request->why()});
+      Once(call, bounded, request->request_id(), response, [&](const Done& done) {
+        done(desks_.standbys.Begin(call.who, request->why(), response->mutable_takeover()));
+      });
+    });
+  }
+
+  Reactor* ReportStandby(Context* context, const v1::ReportStandbyRequest* request,
+                         v1::ReportStandbyResponse* response) override {
+    return UnaryNow(context, "ReportStandby", request, response, [=, this](const std::string&) {
+      const v1::StandbyReport& report = request->report();
+      const absl::Status bounded = CheckTexts({&report.host(), &report.version()}, {&report.why()});
+      if (bounded.ok()) desks_.standbys.OnReport(report, response);
+      return bounded;
+    });
+  }
 };
 
 }  // namespace
 
-grpc::ServerUnaryReactor* RouteService::ShowRoute(grpc::CallbackServerContext* context,
-                                                  const v1::RouteShowRequest* request,
-                                                  v1::RouteShowResponse* response) {
-  return Unary(context, "ShowRoute", request, response, [this, request, response](const std::string&, const auto& finish) {
-    std::string cluster;
-    const grpc::Status resolved = ToGrpc(registry_.Resolve(request->cluster(), &cluster));
-    resolved.ok() ? routes_.Show(cluster, response, finish) : finish(resolved);
-  });
+std::vector<std::unique_ptr<grpc::Service>> MakeDeskServices(CoreLoop& core, CallerGate& gate, const Desks& desks) {
+  std::vector<std::unique_ptr<grpc::Service>> services;
+  services.push_back(MakeFleetService(core, gate, desks));
+  services.push_back(MakeWaveService(core, gate, desks));
+  services.push_back(MakeScheduleService(core, gate, desks));
+  services.push_back(std::make_unique<RouteService>(core, gate, desks));
+  services.push_back(std::make_unique<AccessService>(core, gate, desks));
+  services.push_back(std::make_unique<YearService>(core, gate, desks));
+  services.push_back(std::make_unique<PageService>(core, gate, desks));
+  services.push_back(std::make_unique<CheckService>(core, gate, desks));
+  services.push_back(std::make_unique<StandbyService>(core, gate, desks));
+  return services;
 }
 
-template <typename Request>
-grpc::ServerWriteReactor<v1::RouteProgress>* RouteService::Change(grpc::CallbackServerContext* context,
-                                                                  const char* method, const Request& request,
-                                                                  void (RouteDesk::*change)(const Request&,
-                                                                                            const RouteDesk::Caller&)) {
-  return Streaming<v1::RouteProgress>(context, method, request, [this, request, change](const std::string& who, auto stream) {
-    const grpc::Status bounded = CheckTexts({&request.request_id(), &request.cluster()}, {&request.why()});
-    if (!bounded.ok()) return stream->Close(bounded);
-    if (request.why().empty()) {
-      return stream->Close({grpc::StatusCode::INVALID_ARGUMENT, "the request has no reason; give one with --why"});
-    }
-    std::string cluster;
-    const grpc::Status resolved = ToGrpc(registry_.Resolve(request.cluster(), &cluster));
-    if (!resolved.ok()) return stream->Close(resolved);
-    (routes_.*change)(request, {cluster, who, request.why(), stream});
-  });
-}
-
-grpc::ServerWriteReactor<v1::RouteProgress>* RouteService::ApplyRoute(grpc::CallbackServerContext* context,
-                                                                      const v1::RouteApplyRequest* request) {
-  return Change(context, "ApplyRoute", *request, &RouteDesk::Apply);
-}
-
-grpc::ServerWriteReactor<v1::RouteProgress>* RouteService::DrainNode(grpc::CallbackServerContext* context,
-                                                                     const v1::RouteDrainRequest* request) {
-  return Change(context, "DrainNode", *request, &RouteDesk::Drain);
-}
-
-grpc::ServerWriteReactor<v1::RouteProgress>* RouteService::RestoreNode(grpc::CallbackServerContext* context,
-                                                                       const v1::RouteRestoreRequest* request) {
-  return Change(context, "RestoreNode", *request, &RouteDesk::Restore);
-}
-
-grpc::ServerWriteReactor<v1::RouteProgress>* RouteService::ShiftTraffic(grpc::CallbackServerContext* context,
-                                                                        const v1::RouteShiftRequest* request) {
-  return Change(context, "ShiftTraffic", *request, &RouteDesk::Shift);
-}
-
-grpc::ServerUnaryReactor* PageService::OpenPage(grpc::CallbackServerContext* context, const v1::OpenPageRequest*,
-                                                v1::OpenPageResponse* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  const absl::StatusOr<Caller> caller = gate_.Admit(*context, "OpenPage");
-  where_(response);
-  if (!caller.ok()) {
-    reactor->Finish(ToGrpc(caller.status()));
-  } else if (response->port() == 0) {
-    reactor->Finish({grpc::StatusCode::FAILED_PRECONDITION,
-                     "the web interface is not enabled; set page = ADDRESS:PORT in the coordinator's coordinator.conf "
-                     "and restart it"});
-  } else {
-    v1::PageHolder holder;
-    holder.set_who(DescribeIdentity(caller->identity));
-    holder.set_serial(caller->serial);
-    *holder.mutable_ends_at() = ToProto(std::min(caller->ends_at, absl::Now() + kLongestSession));
-    core_.Post([this, holder, reactor, response] {
-      const absl::StatusOr<std::string> word = page_.Invite(holder);
-      if (!word.ok()) return reactor->Finish(ToGrpc(word.status()));
-      response->set_path(absl::StrCat("/sign-in?word=", *word));
-      *response->mutable_until() = ToProto(absl::Now() + kInvitation);
-      reactor->Finish(grpc::Status::OK);
-    });
-  }
-  return reactor;
-}
-
-grpc::ServerUnaryReactor* CheckService::Check(grpc::CallbackServerContext* context, const v1::CheckRequest* request,
-                                              v1::CheckReport* response) {
-  auto* const call = new CheckCall(core_, checks_);
-  const absl::StatusOr<Caller> caller = gate_.Admit(*context, "Check");
-  if (!caller.ok()) {
-    call->Finish(ToGrpc(caller.status()));
-    return call;
-  }
-  core_.Post([this, request, response, call, who = caller->identity] {
-    const absl::Status may =
-        gate_.judge() == nullptr ? absl::OkStatus() : gate_.judge()->Judge(who, "Check", *request);
-    if (!may.ok()) return call->Finish(ToGrpc(may));
-    std::string cluster;
-    if (const grpc::Status resolved = ToGrpc(registry_.Resolve(request->cluster(), &cluster)); !resolved.ok()) {
-      return call->Finish(resolved);
-    }
-    call->Run(cluster, *request, response);
-  });
-  return call;
-}
-
-grpc::ServerUnaryReactor* CheckService::ListChecks(grpc::CallbackServerContext* context, const v1::ListChecksRequest*,
-                                                   v1::ListChecksResponse* response) {
-  grpc::ServerUnaryReactor* const reactor = context->DefaultReactor();
-  const absl::StatusOr<Caller> caller = gate_.Admit(*context, "ListChecks");
-  if (caller.ok()) *response = list_();
-  reactor->Finish(caller.ok() ? grpc::Status::OK : ToGrpc(caller.status()));
-  return reactor;
-}
-
-grpc::ServerWriteReactor<v1::BackupPart>* BackupService::Backup(grpc::CallbackServerContext* context,
-                                                                const v1::BackupRequest* request) {
-  const absl::StatusOr<Caller> caller = gate_.AdmitStream(*context, "Backup");
-  const std::shared_ptr<BackupStream> stream = BackupStream::Make(caller.ok() ? caller->open : nullptr);
-  if (!caller.ok()) {
-    stream->Refuse(ToGrpc(caller.status()));
-    return stream.get();
-  }
-  core_.Post([this, stream, who = caller->identity, request = *request] {
-    const absl::Status may = gate_.judge() == nullptr ? absl::OkStatus() : gate_.judge()->Judge(who, "Backup", request);
-    if (!may.ok()) return stream->Refuse(ToGrpc(may));
-    desk_.Make([stream] { return stream->cancelled(); },
-               [stream](absl::StatusOr<std::shared_ptr<BackupFile>> file) {
-                 if (!file.ok()) return stream->Refuse(ToGrpc(file.status()));
-                 stream->Send(*std::move(file));
-               });
-  });
-  return stream.get();
+grpc::ServerWriteReactor<v1::BackupPart>* BackupService::Backup(Context* context, const v1::BackupRequest* request) {
+  const auto feed = std::make_shared<BackupFeed>();
+  const auto answer = [this, feed](const v1::BackupRequest&, const std::string&, const auto& stream) {
+    const auto made = [feed, stream](const absl::StatusOr<std::shared_ptr<BackupFile>>& file) {
+      if (!file.ok()) return stream->Close(file.status());
+      feed->stream = stream;
+      feed->file = *file;
+      feed->WriteNext();
+    };
+    desk_.Make([stream] { return stream->over(); }, made);
+  };
+  return Streaming<v1::BackupPart>(context, "Backup", *request, answer, [feed] { feed->WriteNext(); });
 }
 
 }  // namespace jettyfleet

@@ -59,9 +59,9 @@ absl::Status AccessDesk::Open() {
       list_.Remember(*std::move(serials));
     }
   }
-  const absl::StatusOr<std::map<std::string, std::string>> rules = notes_.All(kRules);
+  const auto rules = notes_.Get(kRules);
   if (!rules.ok()) return rules.status();
-  if (!rules->empty()) rules_.Remember(rules->begin()->second);
+  if (rules->has_value()) rules_.Remember(**rules);
   return absl::OkStatus();
 }
 
@@ -69,8 +69,8 @@ void AccessDesk::FollowRules() {
   const AccessFile::View now = rules_.Look();
   if (now.version == rules_version_) return;
   rules_version_ = now.version;
-  hands_.end_looking();
-  hands_.note(absl::StrCat("other access rules are in force: ", rules_.path()));
+  gate_.EndLooking(absl::UnavailableError("other access rules are in force"));
+  note_(absl::StrCat("other access rules are in force: ", rules_.path()));
   if (const absl::Status kept = notes_.Put(kRules, now.text); !kept.ok()) {
     LogWarning(absl::StrCat("the access rules are not stored: ", kept.message()));
   }
@@ -93,10 +93,10 @@ absl::Status AccessDesk::Deny(const v1::DenyCertificatesRequest& request, v1::De
     list_.SetTold(told);
     for (const std::string& text : {Named("", told, before.told, " is now denied by the authority"),
                                     Named("", before.told, told, " is no longer denied by the authority")}) {
-      if (!text.empty()) hands_.note(text);
+      if (!text.empty()) note_(text);
     }
   }
-  hands_.end_streams();
+  gate_.EndUnwelcome();
   response->set_deny_list(list_.path());
   for (const std::string& serial : allowed) {
     if (before.listed.contains(serial)) response->add_still_denied(serial);
@@ -109,7 +109,7 @@ absl::Status AccessDesk::Deny(const v1::DenyCertificatesRequest& request, v1::De
 
 void AccessDesk::Look() {
   core_.PostAfter(kInterval, [this] { Look(); });
-  hands_.end_streams();
+  gate_.EndUnwelcome();
   FollowRules();
   Serials listed = list_.Look().listed;
   if (listed == stored_) return;

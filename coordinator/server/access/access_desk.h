@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "common/tls/caller.h"
 #include "common/tls/deny_list.h"
 #include "coordinator/access/access_file.h"
 #include "coordinator/core/core_loop.h"
@@ -18,27 +19,15 @@ namespace jettyfleet {
 // Core thread only; owned by the Coordinator. What it stores is in the journal's notes, so that a backup has it.
 class AccessDesk {
  public:
-  struct Hands {
-    // For the journal: who is refused from now on, and who is not.
-    std::function<void(const std::string& text)> note;
-    // Of those who are no longer welcome.
-    std::function<void()> end_streams;
-    // Of those who look on: other rules are in force.
-    std::function<void()> end_looking;
-    // What `who` may do, or whom the request names.
-    std::function<void(const std::string& who, const v1::TestAccessRequest&, v1::TestAccessResponse*)> test;
-  };
+  // For the journal: who is refused from now on, and who is not.
+  using Note = std::function<void(const std::string& text)>;
 
-  AccessDesk(CoreLoop& core, DenyList& list, AccessFile& rules, NoteStore& notes, Hands hands)
-      : core_(core), list_(list), rules_(rules), notes_(notes), hands_(std::move(hands)) {}
+  AccessDesk(CoreLoop& core, DenyList& list, AccessFile& rules, NoteStore& notes, CallerGate& gate, Note note)
+      : core_(core), list_(list), rules_(rules), notes_(notes), gate_(gate), note_(std::move(note)) {}
 
   // Has the list refuse whom an earlier coordinator refused; to be called before anybody is let in.
   absl::Status Open();
   void Start() { Look(); }
-
-  void Test(const std::string& who, const v1::TestAccessRequest& request, v1::TestAccessResponse* response) {
-    hands_.test(who, request, response);
-  }
 
   // InvalidArgument: one is no serial, or they are too many. OK: stored, and in force.
   absl::Status Deny(const v1::DenyCertificatesRequest& request, v1::DenyCertificatesResponse* response);
@@ -52,7 +41,8 @@ class AccessDesk {
   DenyList& list_;
   AccessFile& rules_;
   NoteStore& notes_;
-  const Hands hands_;
+  CallerGate& gate_;
+  const Note note_;
   int rules_version_ = 0;
   Serials stored_;  // of the file
 };

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -14,17 +15,10 @@ constexpr std::size_t kQueueLimit = 1024;
 AgentSession::AgentSession(CoreLoop& core, AgentSessionHandler& handler, Caller caller)
     : core_(core), handler_(handler), caller_(std::move(caller)) {}
 
-AgentSession* AgentSession::Begin(CoreLoop& core, AgentSessionHandler& handler, Caller caller) {
-  const std::shared_ptr<AgentSession> session(new AgentSession(core, handler, std::move(caller)));
+AgentSession* AgentSession::Begin(CoreLoop& core, AgentSessionHandler& handler, const absl::StatusOr<Caller>& caller) {
+  const std::shared_ptr<AgentSession> session(new AgentSession(core, handler, caller.value_or(Caller())));
   session->self_ = session;
-  session->StartRead(&session->incoming_);
-  return session.get();
-}
-
-AgentSession* AgentSession::Refuse(CoreLoop& core, AgentSessionHandler& handler, const grpc::Status& status) {
-  const std::shared_ptr<AgentSession> session(new AgentSession(core, handler, Caller{}));
-  session->self_ = session;
-  session->Close(status);
+  caller.ok() ? session->StartRead(&session->incoming_) : session->Close(ToGrpc(caller.status()));
   return session.get();
 }
 

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/mutex.h"
 #include "common/tls/caller.h"
@@ -36,9 +37,8 @@ class AgentSessionHandler {
 // gRPC's threads call the On... methods, which post and return; Send and Close may be called from any thread.
 class AgentSession final : public grpc::ServerBidiReactor<v1::AgentMessage, v1::CoordinatorMessage> {
  public:
-  static AgentSession* Begin(CoreLoop& core, AgentSessionHandler& handler, Caller caller);
-  // For a caller that may not come in at all: answers `status` and nothing else.
-  static AgentSession* Refuse(CoreLoop& core, AgentSessionHandler& handler, const grpc::Status& status);
+  // A caller that may not come in at all is answered its error and nothing else.
+  static AgentSession* Begin(CoreLoop& core, AgentSessionHandler& handler, const absl::StatusOr<Caller>& caller);
 
   // Queues; a peer that does not read until 1024 messages wait loses the stream.
   void Send(v1::CoordinatorMessage message);

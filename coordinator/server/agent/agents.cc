@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "absl/strings/str_cat.h"
+#include "common/proto_time.h"
+
 namespace jettyfleet {
 namespace {
 
@@ -10,21 +13,17 @@ constexpr absl::Duration kPoll = absl::Milliseconds(20);
 
 }  // namespace
 
-void FreshLook::Everywhere(const std::string& cluster, Done done) {
-  const absl::Time now = clock_.WallNow();
-  Wait(cluster, now, now + kDeadline, std::move(done));
+bool Agents::Look(const ClusterView& view, const std::string& host, const std::string& id, const std::string& name,
+                  v1::Action action, absl::Duration patience, Answered done) {
+  action.set_id(absl::StrCat(id, "/", name));
+  action.set_operation_id(id);
+  action.set_epoch(view.epoch);
+  *action.mutable_timeout() = ToProto(patience - absl::Seconds(1));
+  return Ask(view.cluster, host, action, patience, std::move(done));
 }
 
-void FreshLook::Wait(const std::string& cluster, absl::Time since, absl::Time deadline, Done done) {
-  // The clock was set back meanwhile.
-  if (const absl::Duration back = since - clock_.WallNow(); back > absl::ZeroDuration()) {
-    since -= back;
-    deadline -= back;
-  }
-  const ClusterView& view = *registry_.Find(cluster);
+bool Agents::ObserveNodes(const ClusterView& view, absl::Time since) {
   bool waiting = false;
-  // Asked again until it is seen: the desk does not pass on a question that one under way covers, and what that one
-  // brings is older than this one.
   for (const auto& [node, host] : view.nodes) {
     const Freshness& fresh = host.fresh;
     if (!host.connected || std::min({fresh.cluster, fresh.cib, fresh.units, fresh.http}) >= since) continue;
@@ -34,20 +33,30 @@ void FreshLook::Wait(const std::string& cluster, absl::Time since, absl::Time de
     observe.set_cib(true);
     observe.set_units(true);
     observe.set_http(true);
-    agents_.Observe(cluster, node, observe);
+    Observe(view.cluster, node, observe);
   }
+  return waiting;
+}
+
+bool Agents::ObserveBalancer(const std::string& cluster, const std::string& name, const HostView& host,
+                             absl::Time since) {
+  if (!host.connected || host.fresh.lb_servers >= since) return false;
+  v1::Observe observe;
+  observe.set_lb_servers(true);
+  Observe(cluster, name, observe);
+  return true;
+}
+
+void FreshLook::Wait(const std::string& cluster, absl::Time since, Done done) {
+  // The clock may have been set back meanwhile.
+  since = std::min(since, clock_.WallNow());
+  bool waiting = agents_.ObserveNodes(*registry_.Find(cluster), since);
   for (const std::string& balancer : registry_.BalancersOf(cluster)) {
     const HostView* const host = registry_.FindBalancer(cluster, balancer);
-    if (host == nullptr || !host->connected || host->fresh.lb_servers >= since) continue;
-    waiting = true;
-    v1::Observe observe;
-    observe.set_lb_servers(true);
-    agents_.Observe(cluster, balancer, observe);
+    if (host != nullptr) waiting |= agents_.ObserveBalancer(cluster, balancer, *host, since);
   }
-  if (!waiting || clock_.WallNow() >= deadline) return done(since);
-  core_.PostAfter(kPoll, [this, cluster, since, deadline, done = std::move(done)]() mutable {
-    Wait(cluster, since, deadline, std::move(done));
-  });
+  if (!waiting || clock_.WallNow() >= since + kDeadline) return done(since);
+  core_.PostAfter(kPoll, [this, cluster, since, done = std::move(done)] { Wait(cluster, since, done); });
 }
 
 }  // namespace jettyfleet

@@ -29,6 +29,11 @@ class Agents {
   virtual bool Ask(const std::string& cluster, const std::string& host, const v1::Action& action,
                    absl::Duration patience, Answered done) = 0;
 
+  // As Ask, for an action that has no record since it only looks. It gets the id "ID/NAME". The agent ends it a second
+  // before `patience` is over, so that it is the agent's reason that is told.
+  bool Look(const ClusterView& view, const std::string& host, const std::string& id, const std::string& name,
+            v1::Action action, absl::Duration patience, Answered done);
+
   // Asks for a re-read, whose facts come into the view. Dropped when one at least as wide is under way, or when the
   // agent is not connected.
   virtual void Observe(const std::string& cluster, const std::string& host, v1::Observe observe) = 0;
@@ -40,6 +45,11 @@ class Agents {
     observe.set_cib(true);
     Observe(cluster, host, std::move(observe));
   }
+
+  // Both ask connected hosts for everything, unless it was read since then. True: one is waited for. To be called again
+  // and again: a question is dropped where one under way covers it, and what that one brings is older.
+  bool ObserveNodes(const ClusterView& view, absl::Time since);
+  bool ObserveBalancer(const std::string& cluster, const std::string& name, const HostView& host, absl::Time since);
 };
 
 // Has hosts look again before an answer is given, so that it rests on nothing older than the question.
@@ -55,10 +65,10 @@ class FreshLook {
 
   // Every node (cluster, CIB, units, HTTP) and every load balancer of a cluster that the registry knows, or was
   // asked about. `done` is called when all that are connected have answered, or after 8 s.
-  void Everywhere(const std::string& cluster, Done done);
+  void Everywhere(const std::string& cluster, Done done) { Wait(cluster, clock_.WallNow(), std::move(done)); }
 
  private:
-  void Wait(const std::string& cluster, absl::Time since, absl::Time deadline, Done done);
+  void Wait(const std::string& cluster, absl::Time since, Done done);
 
   CoreLoop& core_;
   Registry& registry_;

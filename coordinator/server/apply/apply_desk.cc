@@ -1,22 +1,20 @@
 #include "coordinator/server/apply/apply_desk.h"
 
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "common/description/description_yaml.h"
 #include "common/description/validate.h"
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "common/text.h"
 #include "coordinator/claim/cluster_claims.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/plan/describe.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/plan/prediction.h"
 #include "coordinator/plan/unit_choice.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -89,20 +87,14 @@ absl::Status ApplyDesk::Resume() {
   return absl::OkStatus();
 }
 
-grpc::Status ApplyDesk::Prepare(v1::ClusterDescription* description) const {
-  if (const absl::Status valid = ValidateDescription(*description); !valid.ok()) return ToGrpc(valid);
-  const ClusterView* const view = registry_.Find(description->cluster());
-  if (view == nullptr) {
-    return {grpc::StatusCode::NOT_FOUND,
-            absl::StrCat("unknown cluster ", description->cluster(), "; known clusters: ",
-                         registry_.clusters().empty()
-                             ? "none"
-                             : absl::StrJoin(registry_.clusters(), ", ",
-                                             [](std::string* out, const auto& entry) { out->append(entry.first); }))};
-  }
+absl::Status ApplyDesk::Prepare(v1::ClusterDescription* description) const {
+  if (const absl::Status valid = ValidateDescription(*description); !valid.ok()) return valid;
+  std::string cluster;
+  if (const absl::Status known = registry_.Resolve(description->cluster(), &cluster); !known.ok()) return known;
+  const ClusterView* const view = registry_.Find(cluster);
   const absl::Status balanced =
       CheckBalancers(*description, view->description, registry_.BalancersFor(view->cluster), *view);
-  return ToGrpc(balanced.ok() ? ChooseUnits(*view, description) : balanced);
+  return balanced.ok() ? ChooseUnits(*view, description) : balanced;
 }
 
 void ApplyDesk::AskAbout(const v1::ClusterDescription& description) {
@@ -115,7 +107,7 @@ void ApplyDesk::ForgetPlannedServers(const std::string& cluster) {
 
 void ApplyDesk::Apply(const v1::ApplyRequest& request, const std::string& who, std::shared_ptr<ProgressStream> stream) {
   v1::ClusterDescription description = request.description();
-  if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return stream->Close(ToGrpc(valid));
+  if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return stream->Close(valid);
   if (registry_.Find(description.cluster()) == nullptr || Prepare(&description).ok()) {
     return Start(request, who, std::move(stream));
   }
@@ -136,18 +128,14 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
     running->second.next = [this, request, who, stream = std::move(stream)] { Start(request, who, stream); };
     return changes_.Abort(cluster, absl::StrCat(who, ": a newer apply takes its place"));
   }
-  if (const grpc::Status prepared = Prepare(&description); !prepared.ok()) return stream->Close(prepared);
+  if (const absl::Status prepared = Prepare(&description); !prepared.ok()) return stream->Close(prepared);
   if (const std::string why_not = WhyNotInParallel(description, *registry_.Find(cluster)); !why_not.empty()) {
-    return stream->Close({grpc::StatusCode::FAILED_PRECONDITION, why_not});
+    return stream->Close(absl::FailedPreconditionError(why_not));
   }
   const absl::Time now = clock_.WallNow();
   ChangeDesk::Order order;
   order.book = {NewOperationId("a", now), cluster, who, request.why()};
-  order.began.assign(2, RecordOf(order.book, now));
-  order.began[0].clear_operation_id();
-  *order.began[0].mutable_description_stored()->mutable_description() = description;
-  *order.began[1].mutable_apply_began()->mutable_description() = description;
-  order.began[1].mutable_apply_began()->set_allow_disruption(request.allow_disruption());
+  order.began = ApplyBeganRecords(HeadOf(order.book, now), description, request.allow_disruption());
   order.accept = [this, description] {
     if (absl::Status stored = store_.StoreDescription(description); !stored.ok()) return stored;
     registry_.SetDescription(description);
@@ -157,7 +145,7 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
   };
   auto run = std::make_unique<ApplyRun>(ApplyOrder{description, request.allow_disruption()});
   const absl::Status begun = Begin(std::move(order), std::move(run), stream);
-  if (!begun.ok()) stream->Close(ToGrpc(begun));
+  if (!begun.ok()) stream->Close(begun);
 }
 
 absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun> run,
@@ -165,11 +153,12 @@ absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun>
   const std::string cluster = order.book.cluster;
   const ApplyRun& applying = *run;
   order.run = std::move(run);
+  order.end_record = ApplyEndedRecord;
   order.say = [stream](const v1::RouteProgress& line) {
     if (stream != nullptr) stream->Write(AsApplyProgress(line));
   };
   order.ended = [this, cluster, id = order.book.id, &applying, stream](const absl::Status& status) {
-    if (stream != nullptr) stream->Close(ToGrpc(status));
+    if (stream != nullptr) stream->Close(status);
     if (applying.has_acted()) follower_.changed(cluster, id);
     const std::function<void()> next = std::move(applying_.at(cluster).next);
     applying_.erase(cluster);
@@ -182,7 +171,7 @@ absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun>
 
 void ApplyDesk::Plan(const v1::PlanRequest& request, v1::PlanResponse* response, Done done) {
   v1::ClusterDescription description = request.description();
-  if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return done(ToGrpc(valid));
+  if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return done(valid);
   if (registry_.Find(description.cluster()) == nullptr) return done(Prepare(&description));
   AskAbout(description);
   look_.Everywhere(description.cluster(),
@@ -191,9 +180,9 @@ void ApplyDesk::Plan(const v1::PlanRequest& request, v1::PlanResponse* response,
                      const ClusterView& view = *registry_.Find(description.cluster());
                      const std::string dc = QuorateDc(view);
                      if (!dc.empty() && view.nodes.at(dc).fresh.cib < since) {
-                       return done({grpc::StatusCode::UNAVAILABLE, absl::StrCat("the DC ", dc, " does not answer")});
+                       return done(absl::UnavailableError(absl::StrCat("the DC ", dc, " does not answer")));
                      }
-                     if (const grpc::Status prepared = Prepare(&description); !prepared.ok()) return done(prepared);
+                     if (const absl::Status prepared = Prepare(&description); !prepared.ok()) return done(prepared);
                      FinishPlan(description, response, std::move(done));
                    });
 }
@@ -214,7 +203,7 @@ void ApplyDesk::FinishPlan(const v1::ClusterDescription& description, v1::PlanRe
   response->set_stores(TextDiff(stored ? EmitDescription(view.description) : "", EmitDescription(description)));
   const std::string dc = QuorateDc(view);
   response->set_dc(dc);
-  if (plan.steps.empty() || dc.empty()) return done(grpc::Status::OK);
+  if (plan.steps.empty() || dc.empty()) return done(absl::OkStatus());
   v1::Action look;
   look.set_id(absl::StrCat(NewOperationId("p", clock_.WallNow()), "/1"));
   look.set_epoch(view.epoch);
@@ -222,7 +211,7 @@ void ApplyDesk::FinishPlan(const v1::ClusterDescription& description, v1::PlanRe
   for (const PlanStep& step : plan.steps) *look.mutable_predict_actions()->add_actions() = step.action;
   const auto answered = [this, cluster, steps = std::move(plan.steps), response, done](const v1::ActionResult& result) {
     AddSteps(steps, result, *registry_.Find(cluster), response);
-    done(grpc::Status::OK);
+    done(absl::OkStatus());
   };
   if (!agents_.Ask(cluster, dc, look, kPredictionPatience, answered)) {
     v1::ActionResult unsent;
@@ -234,10 +223,10 @@ void ApplyDesk::FinishPlan(const v1::ClusterDescription& description, v1::PlanRe
 void ApplyDesk::Describe(const std::string& cluster, v1::DescribeResponse* response, Done done) {
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time) {
     const absl::StatusOr<DescribeResult> result = jettyfleet::Describe(cluster, *registry_.Find(cluster));
-    if (!result.ok()) return done(ToGrpc(result.status()));
+    if (!result.ok()) return done(result.status());
     *response->mutable_description() = result->description;
     for (const std::string& remark : result->remarks) response->add_remarks(remark);
-    done(grpc::Status::OK);
+    done(absl::OkStatus());
   });
 }
 

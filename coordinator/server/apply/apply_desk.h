@@ -2,8 +2,6 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_APPLY_APPLY_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_APPLY_APPLY_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <map>
 #include <memory>
@@ -29,7 +27,7 @@ namespace jettyfleet {
 class ApplyDesk {
  public:
   using ProgressStream = ResponseStream<v1::ApplyProgress>;
-  using Done = std::function<void(grpc::Status)>;
+  using Done = std::function<void(absl::Status)>;
 
   // All are borrowed and outlive it.
   ApplyDesk(ChangeDesk& changes, Registry& registry, AgentDesk& agents, FreshLook& look, const Journal& journal,
@@ -76,7 +74,7 @@ class ApplyDesk {
   void ForgetPlannedServers(const std::string& cluster);
   void Start(const v1::ApplyRequest& request, const std::string& who, std::shared_ptr<ProgressStream> stream);
   // Valid, of a known cluster, its units chosen.
-  grpc::Status Prepare(v1::ClusterDescription* description) const;
+  absl::Status Prepare(v1::ClusterDescription* description) const;
   // A null `stream`: nobody watches.
   absl::Status Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun> run, std::shared_ptr<ProgressStream> stream);
   void FinishPlan(const v1::ClusterDescription& description, v1::PlanResponse* response, Done done);

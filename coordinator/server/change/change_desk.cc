@@ -1,14 +1,11 @@
 #include "coordinator/server/change/change_desk.h"
 
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/operation_name.h"
-#include "common/proto_time.h"
 #include "coordinator/change/end_all_run.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -66,9 +63,7 @@ absl::Status ChangeDesk::Begin(Order order) {
 void ChangeDesk::Abort(const std::string& cluster, const std::string& by) {
   Running& running = *running_.at(cluster);
   const ActBook& book = running.order.book;
-  std::vector<v1::JournalRecord> records{RecordOf(book, clock_.WallNow())};
-  records[0].mutable_stop_requested()->set_cause(v1::StopRequested::CAUSE_OPERATOR);
-  records[0].mutable_stop_requested()->set_reason(by);
+  std::vector records{StopRecord(HeadOf(book, clock_.WallNow()), v1::StopRequested::CAUSE_OPERATOR, by)};
   // Without it the next coordinator goes on with an apply.
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kUndo); !kept.ok()) {
     LogError(absl::StrCat("that ", book.id, " is aborted is not in the journal: ", kept.message()));
@@ -101,15 +96,8 @@ void ChangeDesk::Step(const std::string& cluster) {
 }
 
 void ChangeDesk::RecordEnd(const Order& order, const absl::Status& status) {
-  const absl::string_view kind = OperationKindOf(order.book.id);
-  const bool is_apply = kind == "apply";
-  if (!is_apply && kind != "route change") return;
-  std::vector<v1::JournalRecord> records{RecordOf(order.book, clock_.WallNow())};
-  const auto fill = [&status](auto* ended) {
-    ended->set_succeeded(status.ok());
-    ended->set_reason(std::string(status.message()));
-  };
-  is_apply ? fill(records[0].mutable_apply_ended()) : fill(records[0].mutable_route_ended());
+  if (order.end_record == nullptr) return;
+  std::vector records{order.end_record(HeadOf(order.book, clock_.WallNow()), status)};
   // Without it the next coordinator takes an apply up again, and finds out for itself that nothing is left to do.
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kUndo); !kept.ok()) {
     LogError(absl::StrCat("the end of ", order.book.id, " is not in the journal: ", kept.message()));
@@ -127,15 +115,10 @@ void ChangeDesk::End(const std::string& cluster, const absl::Status& status) {
 }
 
 void ChangeDesk::Walk(const std::string& cluster, WalkOrder order) {
-  walking_.emplace_back();
-  const auto own = std::prev(walking_.end());
-  own->thread = std::thread([this, own, order = std::move(order), cluster, id = claims_.HolderOf(cluster)] {
-    WalkAnswer answer = WalkSession(order, own->stop);
-    core_.Post([this, own, answer = std::move(answer), cluster, id] {
-      walking_.erase(own);
-      if (claims_.HolderOf(cluster) == id) running_.at(cluster)->walked = answer;
-    });
-  });
+  walking_.Run([order = std::move(order)](const std::atomic<bool>& stop) { return WalkSession(order, stop); },
+               [this, cluster, id = claims_.HolderOf(cluster)](const WalkAnswer& answer) {
+                 if (claims_.HolderOf(cluster) == id) running_.at(cluster)->walked = answer;
+               });
 }
 
 void ChangeDesk::Traffic(const TrafficCommand& command, Running* running) {
@@ -147,14 +130,14 @@ void ChangeDesk::Traffic(const TrafficCommand& command, Running* running) {
   }
 }
 
-void RestoreDesk::Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
-                          v1::RestoreResponse* response, Done done) {
-  ChangeDesk::Order order;
+void ChangeDesk::Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
+                         v1::RestoreResponse* response, std::function<void(absl::Status)> done) {
+  Order order;
   order.book = {NewOperationId("rs", clock_.WallNow()), cluster, who, why};
   order.run = std::make_unique<EndAllRun>(take_over, response);
   order.may_be_aborted = false;
-  order.ended = [done](const absl::Status& status) { done(ToGrpc(status)); };
-  if (const absl::Status begun = changes_.Begin(std::move(order)); !begun.ok()) done(ToGrpc(begun));
+  order.ended = done;
+  if (const absl::Status begun = Begin(std::move(order)); !begun.ok()) done(begun);
 }
 
 }  // namespace jettyfleet

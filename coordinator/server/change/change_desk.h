@@ -2,16 +2,11 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_CHANGE_CHANGE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_CHANGE_CHANGE_DESK_H_
 
-#include <grpcpp/support/status.h>
-
-#include <atomic>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -21,6 +16,7 @@
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/journal/journal.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/probe/reach_check.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/server/agent/agents.h"
@@ -28,6 +24,10 @@
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
+
+inline RecordHead HeadOf(const ActBook& book, absl::Time now) {
+  return {now, book.id, book.cluster, book.who, book.why};
+}
 
 // Core thread only; owned by the Coordinator. A change goes on when nobody watches it any more.
 class ChangeDesk {
@@ -39,7 +39,9 @@ class ChangeDesk {
     std::unique_ptr<ChangeRun> run;
     // Made durable before its first step. Empty: it was recorded before, or its actions say all.
     std::vector<v1::JournalRecord> began;
-    // This has to succeed then, too.
+    // Makes the record of its end; nullptr: it has none.
+    v1::JournalRecord (*end_record)(const RecordHead& head, const absl::Status& status) = nullptr;
+    // This has to succeed before its first step, too.
     std::function<absl::Status()> accept = [] { return absl::OkStatus(); };
     bool looks_first = false;  // every host is read again before its first step
     bool may_be_aborted = true;
@@ -55,6 +57,12 @@ class ChangeDesk {
   // On an error nothing has begun, and `ended` is not called: another operation holds the cluster
   // (FailedPrecondition), or the journal took no record.
   absl::Status Begin(Order order);
+
+  // `jettyfleet restore CLUSTER`: has everything of ours ended there, whoever left it. `cluster` is known, and no other
+  // operation may hold it. `done` is called when every undo has been answered, after a minute at the latest; `response`
+  // lives until then.
+  void Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
+               v1::RestoreResponse* response, std::function<void(absl::Status)> done);
 
   // An operator ("WHO", "WHO: WHY") wants what runs on the cluster to end.
   void Abort(const std::string& cluster, const std::string& by);
@@ -74,15 +82,6 @@ class ChangeDesk {
     absl::Status probe_status;
     std::optional<WalkAnswer> walked;  // since its last step
   };
-  // Ends with its thread, which posts its own removal as the last thing it does.
-  struct Walking {
-    ~Walking() {
-      stop = true;
-      if (thread.joinable()) thread.join();
-    }
-    std::atomic<bool> stop = false;
-    std::thread thread;
-  };
 
   void Tick(const std::string& cluster, const std::string& id);
   void RecordEnd(const Order& order, const absl::Status& status);
@@ -101,27 +100,7 @@ class ChangeDesk {
   ClusterClaims& claims_;
   const ProbeFactory make_probe_;
   std::map<std::string, std::unique_ptr<Running>> running_;  // by cluster
-  std::list<Walking> walking_;
-};
-
-// `jettyfleet restore CLUSTER`: has everything of ours ended there, whoever left it.
-
-// Core thread only; owned by the Coordinator.
-class RestoreDesk {
- public:
-  using Done = std::function<void(grpc::Status)>;
-
-  // Both are borrowed and outlive it.
-  RestoreDesk(ChangeDesk& changes, const Clock& clock) : changes_(changes), clock_(clock) {}
-
-  // `cluster` is known, and no other operation may hold it. `done` is called when every undo has been answered, after a
-  // minute at the latest; `response` lives until then.
-  void Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
-               v1::RestoreResponse* response, Done done);
-
- private:
-  ChangeDesk& changes_;
-  const Clock& clock_;
+  SideThreads walking_{core_};
 };
 
 }  // namespace jettyfleet

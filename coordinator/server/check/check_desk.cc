@@ -1,7 +1,6 @@
 #include "coordinator/server/check/check_desk.h"
 
 #include <algorithm>
-#include <iterator>
 #include <optional>
 #include <utility>
 
@@ -31,15 +30,15 @@ uint64_t CheckDesk::Check(const std::string& cluster, const v1::CheckRequest& re
 }
 
 void CheckDesk::LookAtDirectories(const std::string& cluster, Take take) {
-  const auto refused = [take](const grpc::Status&) { take(nullptr); };
+  const auto refused = [take](const absl::Status&) { take(nullptr); };
   Await(cluster, {next_caller_++, false, false, nullptr, refused, clock_.WallNow(), take});
 }
 
 uint64_t CheckDesk::Await(const std::string& cluster, Waiter waiter) {
   Cluster& state = clusters_[cluster];
   if (state.waiters.size() >= kMostWaiting) {
-    waiter.done({grpc::StatusCode::RESOURCE_EXHAUSTED,
-                 absl::StrCat(kMostWaiting, " callers wait for a check of ", cluster, " already; try again later")});
+    waiter.done(absl::ResourceExhaustedError(
+        absl::StrCat(kMostWaiting, " callers wait for a check of ", cluster, " already; try again later")));
     return 0;
   }
   const uint64_t caller = waiter.caller;
@@ -63,7 +62,7 @@ void CheckDesk::Cancel(uint64_t caller) {
       const Done done = std::move(found->done);
       waiters->erase(found);
       if (cluster.running != nullptr && cluster.running->waiters.empty()) cluster.running->run->Abandon();
-      return done(grpc::Status::CANCELLED);
+      return done(absl::CancelledError());
     }
   }
 }
@@ -83,8 +82,6 @@ void CheckDesk::Tick(const std::string& name, uint64_t ticking) {
   core_.PostAfter(kCheckTick, [this, name, ticking] { Tick(name, ticking); });
   Step(name);
 }
-
-void CheckDesk::OnChanged(const std::string& cluster) { Step(cluster); }
 
 void CheckDesk::Step(const std::string& name) {
   const auto found = clusters_.find(name);
@@ -121,19 +118,13 @@ void CheckDesk::AskTraffic(const std::string& name, Running* running) {
     running->traffic_done = true;
     return;
   }
-  asking_.emplace_back();
-  const auto own = std::prev(asking_.end());
-  own->thread = std::thread([this, own, name, questions = std::move(questions)] {
-    std::vector<TrafficLook> looks = seams_.traffic(questions, own->stop);
-    core_.Post([this, own, name, looks = std::move(looks)]() mutable {
-      asking_.erase(own);
-      // The check goes on until its traffic has been asked, so it is the same one.
-      Running& running = *clusters_.at(name).running;
-      running.traffic = std::move(looks);
-      running.traffic_done = true;
-      Step(name);
-    });
-  });
+  // The check goes on until its traffic has been asked, so `running` stays.
+  asking_.Run(std::bind_front(seams_.traffic, std::move(questions)),
+              [this, name, running](std::vector<TrafficLook> looks) {
+                running->traffic = std::move(looks);
+                running->traffic_done = true;
+                Step(name);
+              });
 }
 
 void CheckDesk::Answer(const std::string& name, Running* running) {
@@ -158,7 +149,7 @@ void CheckDesk::Answer(const std::string& name, Running* running) {
     }
     *waiter.response = *report;
     *waiter.response->mutable_took() = ToProto(input.now - waiter.asked_at);
-    waiter.done(grpc::Status::OK);
+    waiter.done(absl::OkStatus());
   }
 }
 

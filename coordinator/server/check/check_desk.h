@@ -2,18 +2,15 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_CHECK_CHECK_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_CHECK_CHECK_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <string>
-#include <thread>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "common/clock.h"
 #include "coordinator/core/core_loop.h"
@@ -29,7 +26,7 @@ namespace jettyfleet {
 // waits for the next, which all who wait share: its answer rests on nothing older than their questions.
 class CheckDesk {
  public:
-  using Done = std::function<void(grpc::Status)>;
+  using Done = std::function<void(absl::Status)>;
   struct Seams {
     // Blocks, on a thread of its own.
     std::function<std::vector<TrafficLook>(const std::vector<ReachQuestion>&, const std::atomic<bool>& stop)> traffic;
@@ -55,7 +52,7 @@ class CheckDesk {
   // waits ends as soon as its markers are gone.
   void Cancel(uint64_t caller);
 
-  void OnChanged(const std::string& cluster);
+  void OnChanged(const std::string& cluster) { Step(cluster); }
   bool idle() const { return clusters_.empty(); }
 
  private:
@@ -96,7 +93,7 @@ class CheckDesk {
   uint64_t next_caller_ = 1;
   uint64_t next_ticking_ = 1;
   std::map<std::string, Cluster> clusters_;
-  std::list<StoppableThread> asking_;
+  SideThreads asking_{core_};
 };
 
 }  // namespace jettyfleet

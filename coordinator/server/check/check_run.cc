@@ -13,15 +13,8 @@ namespace {
 constexpr absl::Duration kDeadline = absl::Seconds(10);
 // With every file read again: 100 GB from a disk of 400 MB/s.
 constexpr absl::Duration kRehashDeadline = absl::Minutes(5);
-// The agent ends a little before it is given up, so that it is its reason that is told.
-constexpr absl::Duration kAnswerTime = absl::Seconds(1);
 // Longer than the looks that come after the marker.
 constexpr absl::Duration kMarkerLife = absl::Minutes(1);
-
-bool SeenSince(const HostView& host, bool is_load_balancer, absl::Time since) {
-  if (is_load_balancer) return host.fresh.lb_servers >= since;
-  return std::min({host.fresh.cluster, host.fresh.cib, host.fresh.units, host.fresh.http}) >= since;
-}
 
 absl::Status Failure(const v1::ActionResult& result) {
   return absl::UnavailableError(result.message().empty() ? "its agent gave neither an answer nor a reason"
@@ -89,24 +82,9 @@ void CheckRun::BeginBalancers(const ClusterView& view, absl::Time now) {
 }
 
 void CheckRun::ObserveAll(const ClusterView& view, absl::Time now) {
-  bool waiting = false;
-  v1::Observe observe;
-  observe.set_cluster(true);
-  observe.set_cib(true);
-  observe.set_units(true);
-  observe.set_http(true);
-  for (const auto& [node, host] : view.nodes) {
-    if (!host.connected || SeenSince(host, false, since_)) continue;
-    waiting = true;
-    // Again and again: one that was under way already brings what is older than this check, and this one was dropped.
-    agents_.Observe(view.cluster, node, observe);
-  }
-  observe.Clear();
-  observe.set_lb_servers(true);
+  bool waiting = agents_.ObserveNodes(view, since_);
   for (const auto& [balancer, host] : view.load_balancers) {
-    if (!host.connected || SeenSince(host, true, since_)) continue;
-    waiting = true;
-    agents_.Observe(view.cluster, balancer, observe);
+    waiting |= agents_.ObserveBalancer(view.cluster, balancer, host, since_);
   }
   observed_ = !waiting || now >= since_ + kDeadline;
 }
@@ -146,17 +124,14 @@ bool CheckRun::Issue(const ClusterView& view, const std::string& node, Purpose p
                      absl::Time now) {
   const absl::Duration time = purpose == Purpose::kInspect && order_.rehash ? kRehashDeadline : kDeadline;
   constexpr const char* kNames[] = {"inspect", "texts", "look", "remove", "balancer"};
-  action.set_id(absl::StrCat(order_.id, "/", node, "/", kNames[static_cast<int>(purpose)]));
-  action.set_operation_id(order_.id);
-  action.set_epoch(view.epoch);
-  *action.mutable_timeout() = ToProto(time - kAnswerTime);
+  const std::string name = absl::StrCat(node, "/", kNames[static_cast<int>(purpose)]);
   const Flight flight{node, purpose, now, std::nullopt};
-  const auto answered = [this, id = action.id()](const v1::ActionResult& result) { flights_.at(id).answer = result; };
-  if (!agents_.Ask(view.cluster, node, action, time, answered)) {
+  const auto answered = [this, name](const v1::ActionResult& result) { flights_.at(name).answer = result; };
+  if (!agents_.Look(view, node, order_.id, name, std::move(action), time, answered)) {
     Miss(flight, absl::UnavailableError("its agent is not connected"));
     return false;
   }
-  flights_[action.id()] = flight;
+  flights_[name] = flight;
   return true;
 }
 
@@ -175,48 +150,44 @@ bool CheckRun::Gather(absl::Time now) {
 
 void CheckRun::Take(const Flight& flight, v1::ActionResult result) {
   if (result.outcome() != v1::ActionResult::OUTCOME_DONE) return Miss(flight, Failure(result));
-  if (flight.purpose == Purpose::kBalancer) {
-    if (!result.inspection().has_balancer()) {
-      return Miss(flight, absl::UnimplementedError("its agent is too old for this check; update it"));
-    }
-    balancers_[flight.node] = std::move(*result.mutable_inspection()->mutable_balancer());
-    return;
-  }
-  HostLook& look = hosts_[flight.node];
   switch (flight.purpose) {
+    case Purpose::kBalancer:
+      if (!result.inspection().has_balancer()) {
+        return Miss(flight, absl::UnimplementedError("its agent is too old for this check; update it"));
+      }
+      balancers_[flight.node] = std::move(*result.mutable_inspection()->mutable_balancer());
+      return;
     case Purpose::kInspect:
       if (!result.has_inspection()) return Miss(flight, Failure(result));
-      look.inspection = std::move(*result.mutable_inspection());
+      hosts_[flight.node].inspection = std::move(*result.mutable_inspection());
       return;
     case Purpose::kTexts:
-      for (v1::ResourceInspection& known : *look.inspection->mutable_resources()) {
+      for (v1::ResourceInspection& known : *hosts_[flight.node].inspection->mutable_resources()) {
         for (v1::ResourceInspection& read : *result.mutable_inspection()->mutable_resources()) {
           if (read.resource() == known.resource()) known.mutable_texts()->Swap(read.mutable_texts());
         }
       }
       return;
     case Purpose::kLook:
-      look.sightings = std::vector<v1::MarkerSighting>(result.sightings().begin(), result.sightings().end());
+      hosts_[flight.node].sightings =
+          std::vector<v1::MarkerSighting>(result.sightings().begin(), result.sightings().end());
       return;
     case Purpose::kRemove:
-    case Purpose::kBalancer:
       return;
   }
 }
 
 void CheckRun::Miss(const Flight& flight, const absl::Status& why) {
-  if (flight.purpose == Purpose::kBalancer) {
-    balancers_[flight.node] = why;
-    return;
-  }
-  HostLook& look = hosts_[flight.node];
   switch (flight.purpose) {
+    case Purpose::kBalancer:
+      balancers_[flight.node] = why;
+      return;
     case Purpose::kInspect:
-      look.inspection = why;
-      look.sightings = why;
+      hosts_[flight.node].inspection = why;
+      hosts_[flight.node].sightings = why;
       return;
     case Purpose::kLook:
-      look.sightings = why;
+      hosts_[flight.node].sightings = why;
       return;
     case Purpose::kTexts:
       // The files are known to differ; how is what is missing then.
@@ -225,8 +196,6 @@ void CheckRun::Miss(const Flight& flight, const absl::Status& why) {
     case Purpose::kRemove:
       LogWarning(absl::StrCat("check ", order_.id, ": marker ", markers_[flight.node], " on ", flight.node,
                               " is left to its agent: ", why.message()));
-      return;
-    case Purpose::kBalancer:
       return;
   }
 }

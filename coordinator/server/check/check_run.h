@@ -92,7 +92,7 @@ class CheckRun {
   std::map<std::string, HostLook> hosts_;
   std::map<std::string, absl::StatusOr<v1::BalancerSetupFact>> balancers_;
   std::map<std::string, std::string> markers_;  // by node: what it was told to leave
-  std::map<std::string, Flight> flights_;       // by action id
+  std::map<std::string, Flight> flights_;       // by "NODE/PURPOSE"
 };
 
 }  // namespace jettyfleet

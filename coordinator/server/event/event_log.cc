@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/proto_time.h"
-#include "coordinator/rpc/grpc_status.h"
+#include "coordinator/journal/records.h"
 
 namespace jettyfleet {
 namespace {
@@ -26,11 +26,7 @@ constexpr absl::Duration kCommitPause = absl::Milliseconds(5);
 }  // namespace
 
 void EventLog::Add(const std::string& cluster, const std::string& host, const std::string& text) {
-  v1::JournalRecord& record = events_.emplace_back();
-  *record.mutable_at() = ToProto(clock_.WallNow());
-  record.set_cluster(cluster);
-  record.mutable_host_event()->set_host(host);
-  record.mutable_host_event()->set_text(text);
+  events_.push_back(EventRecord({.at = clock_.WallNow(), .cluster = cluster}, host, text));
   if (events_.size() > 1) return;
   core_.PostAfter(std::max(absl::ZeroDuration(), kept_at_ + kCommitPause - clock_.MonotonicNow()), [this] { Keep(); });
 }
@@ -90,7 +86,7 @@ bool EventLog::Feed(Follower* follower) {
   // What lies between is about other clusters.
   if (all) follower->after = std::max(follower->after, last);
   if (read.ok() && follower->after < follower->until) return true;
-  follower->stream->Close(ToGrpc(read));
+  follower->stream->Close(read);
   return false;
 }
 

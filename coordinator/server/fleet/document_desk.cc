@@ -38,30 +38,41 @@ std::string AnyConnectedNode(const ClusterView& view) {
 
 }  // namespace
 
+template <typename Response>
+void DocumentDesk::Read(const std::string& cluster, const std::string& host, const v1::ReadDocument& what,
+                        const std::shared_ptr<ResponseStream<Response>>& stream) {
+  const auto reading = std::make_shared<Reading>(Reading{cluster, host, NewOperationId("p", clock_.WallNow()), what});
+  reading->piece = [stream](const std::string& data) {
+    Response response;
+    response.set_data(data);
+    stream->Write(std::move(response));
+  };
+  reading->done = [stream](const absl::Status& status) { stream->Close(status); };
+  AskForNext(reading);
+}
+
 void DocumentDesk::AskForNext(const std::shared_ptr<Reading>& reading) {
   v1::Action action;
   *action.mutable_read_document() = reading->what;
-  action.set_id(absl::StrCat(reading->id, "/", reading->what.offset()));
-  action.set_operation_id(reading->id);
-  action.set_epoch(registry_.clusters().at(reading->cluster).epoch);
-  *action.mutable_timeout() = ToProto(kPieceTime - absl::Seconds(1));
   const auto answered = [this, reading](const v1::ActionResult& result) {
     const v1::DocumentPiece& piece = result.document();
     if (result.outcome() != v1::ActionResult::OUTCOME_DONE || !result.has_document()) {
-      return reading->done({grpc::StatusCode::UNAVAILABLE, absl::StrCat(reading->host, ": ", result.message())});
+      return reading->done(absl::UnavailableError(absl::StrCat(reading->host, ": ", result.message())));
     }
     if (reading->what.offset() > 0 && piece.sha256() != reading->sha256) {
       return reading->done(
-          {grpc::StatusCode::ABORTED, absl::StrCat("it changed on ", reading->host, " while it was read; try again")});
+          absl::AbortedError(absl::StrCat("it changed on ", reading->host, " while it was read; try again")));
     }
     reading->sha256 = piece.sha256();
     reading->piece(piece.data());
     reading->what.set_offset(reading->what.offset() + piece.data().size());
-    if (piece.data().empty() || reading->what.offset() >= piece.size()) return reading->done(grpc::Status::OK);
+    if (piece.data().empty() || reading->what.offset() >= piece.size()) return reading->done(absl::OkStatus());
     AskForNext(reading);
   };
-  if (agents_.Ask(reading->cluster, reading->host, action, kPieceTime, answered)) return;
-  reading->done({grpc::StatusCode::UNAVAILABLE, absl::StrCat("the agent on ", reading->host, " is not connected")});
+  const ClusterView& view = registry_.clusters().at(reading->cluster);
+  const std::string name = absl::StrCat(reading->what.offset());
+  if (agents_.Look(view, reading->host, reading->id, name, action, kPieceTime, answered)) return;
+  reading->done(absl::UnavailableError(absl::StrCat("the agent on ", reading->host, " is not connected")));
 }
 
 void DocumentDesk::ReadConfiguration(const std::string& cluster, const v1::ReadConfigurationRequest& request,
@@ -69,30 +80,21 @@ void DocumentDesk::ReadConfiguration(const std::string& cluster, const v1::ReadC
   const ClusterView& view = registry_.clusters().at(cluster);
   const v1::ResourceDescription* const resource = ResourceNamed(view, request.resource());
   if (resource == nullptr) {
-    return stream->Close(
-        {grpc::StatusCode::FAILED_PRECONDITION, absl::StrCat("name a described resource of ", cluster,
-                                                             " with --resource; 'jettyfleet describe' and "
-                                                             "'jettyfleet apply' describe one")});
+    return stream->Close(absl::FailedPreconditionError(absl::StrCat("name a described resource of ", cluster,
+                                                                    " with --resource; 'jettyfleet describe' and "
+                                                                    "'jettyfleet apply' describe one")));
   }
   const std::string node = request.node().empty() ? AnyConnectedNode(view) : request.node();
   if (!view.nodes.contains(node)) {
-    return stream->Close({grpc::StatusCode::NOT_FOUND, node.empty()
-                                                           ? absl::StrCat("no agent of ", cluster, " is connected")
-                                                           : absl::StrCat(node, " is not a node of ", cluster)});
+    return stream->Close(absl::NotFoundError(node.empty() ? absl::StrCat("no agent of ", cluster, " is connected")
+                                                          : absl::StrCat(node, " is not a node of ", cluster)));
   }
   v1::ReadConfigurationResponse first;
   first.set_node(node);
   stream->Write(first);
-  const auto reading = std::make_shared<Reading>(Reading{.cluster = cluster, .host = node});
-  reading->id = NewOperationId("p", clock_.WallNow());
-  *reading->what.mutable_configuration() = Asked(*resource);
-  reading->piece = [stream](const std::string& data) {
-    v1::ReadConfigurationResponse response;
-    response.set_data(data);
-    stream->Write(std::move(response));
-  };
-  reading->done = [stream](const grpc::Status& status) { stream->Close(status); };
-  AskForNext(reading);
+  v1::ReadDocument what;
+  *what.mutable_configuration() = Asked(*resource);
+  Read(cluster, node, what, stream);
 }
 
 v1::ListEvidenceResponse DocumentDesk::ListEvidence(const std::string& cluster) const {
@@ -126,20 +128,12 @@ void DocumentDesk::ReadEvidence(const std::string& cluster, const std::string& i
     return one.evidence().id() == id || one.evidence().id() == absl::StrCat(id, "@", one.host());
   });
   if (found == all.evidence().end()) {
-    return stream->Close(
-        {grpc::StatusCode::NOT_FOUND,
-         absl::StrCat("there is no evidence ", id, "; 'jettyfleet evidence list' shows what there is")});
+    return stream->Close(absl::NotFoundError(
+        absl::StrCat("there is no evidence ", id, "; 'jettyfleet evidence list' shows what there is")));
   }
-  const auto reading = std::make_shared<Reading>(Reading{.cluster = found->cluster(), .host = found->host()});
-  reading->id = NewOperationId("p", clock_.WallNow());
-  reading->what.set_evidence(own);
-  reading->piece = [stream](const std::string& data) {
-    v1::ReadEvidenceResponse response;
-    response.set_data(data);
-    stream->Write(std::move(response));
-  };
-  reading->done = [stream](const grpc::Status& status) { stream->Close(status); };
-  AskForNext(reading);
+  v1::ReadDocument what;
+  what.set_evidence(own);
+  Read(found->cluster(), found->host(), what, stream);
 }
 
 }  // namespace jettyfleet

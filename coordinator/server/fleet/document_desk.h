@@ -3,12 +3,11 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_FLEET_DOCUMENT_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_FLEET_DOCUMENT_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <memory>
 #include <string>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/rpc/response_stream.h"
@@ -41,8 +40,11 @@ class DocumentDesk {
     v1::ReadDocument what;
     std::string sha256;
     std::function<void(const std::string& data)> piece;
-    std::function<void(grpc::Status)> done;
+    std::function<void(absl::Status)> done;
   };
+  template <typename Response>
+  void Read(const std::string& cluster, const std::string& host, const v1::ReadDocument& what,
+            const std::shared_ptr<ResponseStream<Response>>& stream);
   void AskForNext(const std::shared_ptr<Reading>& reading);
 
   const Registry& registry_;

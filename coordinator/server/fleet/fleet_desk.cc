@@ -137,10 +137,10 @@ absl::Status FleetDesk::Outrank(const std::string& cluster) {
   return absl::OkStatus();
 }
 
-grpc::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response) {
+absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response) {
   std::string only;
   if (!request.cluster().empty()) {
-    if (const absl::Status found = registry_.Resolve(request.cluster(), &only); !found.ok()) return ToGrpc(found);
+    if (const absl::Status found = registry_.Resolve(request.cluster(), &only); !found.ok()) return found;
   }
   response->set_coordinator(coordinator_uuid_);
   response->set_epoch(registry_.epoch());
@@ -162,13 +162,13 @@ grpc::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
   };
   if (!only.empty()) {
     add(only, clusters.at(only));
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
   if (request.worst() > 0) {
     for (const std::string& name : WorstOf(clusters, request.worst(), response->mutable_count())) {
       if (bytes < kPageBytes) add(name, clusters.at(name));
     }
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
   for (auto next = clusters.upper_bound(request.after()); next != clusters.end(); ++next) {
     if (request.in_pages() && bytes >= kPageBytes) {
@@ -177,22 +177,21 @@ grpc::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
     }
     add(next->first, next->second);
     if (!request.in_pages() && bytes > kLongestAnswerBytes) {
-      return {grpc::StatusCode::OUT_OF_RANGE,
-              absl::StrCat("all ", clusters.size(),
-                           " clusters are too many for this version of the client; name one, or update the client")};
+      return absl::OutOfRangeError(
+          absl::StrCat("all ", clusters.size(),
+                       " clusters are too many for this version of the client; name one, or update the client"));
     }
   }
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
 void FleetDesk::Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response,
-                         std::function<void(grpc::Status)> done) {
+                         std::function<void(absl::Status)> done) {
   std::string cluster;
-  if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok())
-    return done(ToGrpc(found));
+  if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok()) return done(found);
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) {
     FinishDiscover(cluster, since, response);
-    done(grpc::Status::OK);
+    done(absl::OkStatus());
   });
 }
 
@@ -243,23 +242,23 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, v1:
 }
 
 void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response,
-                       std::function<void(grpc::Status)> done) {
+                       std::function<void(absl::Status)> done) {
   std::string cluster;
-  if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok())
-    return done(ToGrpc(found));
+  if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok()) return done(found);
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) mutable {
     FinishVerify(cluster, since, response, std::move(done));
   });
 }
 
 void FleetDesk::FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response,
-                             std::function<void(grpc::Status)> done) {
+                             std::function<void(absl::Status)> done) {
   const ClusterView& view = *registry_.Find(cluster);
   std::vector<v1::VerifyFinding> findings = JudgeCluster(view, since);
-  const auto finish = [response, cluster](std::vector<v1::VerifyFinding> all) {
+  const auto finish = [response, cluster, done = std::move(done)](std::vector<v1::VerifyFinding> all) {
     response->set_cluster(cluster);
     response->set_passed(Overall(all));
     for (v1::VerifyFinding& finding : all) *response->add_findings() = std::move(finding);
+    done(absl::OkStatus());
   };
   std::vector<ReachQuestion> questions = ReachQuestions(view);
   if (questions.empty() || asking_.size() >= kMostAsking) {
@@ -269,22 +268,16 @@ void FleetDesk::FinishVerify(const std::string& cluster, absl::Time since, v1::V
       unknown.set_detail("not measured, because too many verifications are running; try again");
       findings.push_back(std::move(unknown));
     }
-    finish(std::move(findings));
-    return done(grpc::Status::OK);
+    return finish(std::move(findings));
   }
-  asking_.emplace_back();
-  const auto own = std::prev(asking_.end());
-  own->thread = std::thread([this, own, questions = std::move(questions), findings = std::move(findings), finish,
-                             done = std::move(done)]() mutable {
+  const auto ask = [questions, findings](const std::atomic<bool>& stop) {
+    std::vector<v1::VerifyFinding> all = findings;
     for (const ReachQuestion& question : questions) {
-      findings.push_back(JudgeReach(question, AskUntilAllAnswer(question, own->stop)));
+      all.push_back(JudgeReach(question, AskUntilAllAnswer(question, stop)));
     }
-    core_.Post([this, own, findings = std::move(findings), finish, done = std::move(done)]() mutable {
-      asking_.erase(own);
-      finish(std::move(findings));
-      done(grpc::Status::OK);
-    });
-  });
+    return all;
+  };
+  asking_.Run(ask, finish);
 }
 
 }  // namespace jettyfleet

@@ -2,12 +2,10 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_FLEET_FLEET_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_FLEET_FLEET_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
-#include <list>
 #include <string>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/core/core_loop.h"
@@ -27,12 +25,12 @@ class FleetDesk {
   // Reads the stored descriptions; before any agent connects.
   absl::Status Open();
 
-  grpc::Status GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response);
+  absl::Status GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response);
   // Has the hosts look again first; what could not be read again is shown with its age.
   void Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response,
-                std::function<void(grpc::Status)> done);
+                std::function<void(absl::Status)> done);
   // Has every host look again first.
-  void Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, std::function<void(grpc::Status)> done);
+  void Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, std::function<void(absl::Status)> done);
 
   // Where agents of this cluster refuse this coordinator, which is to take over: makes it newer than what they have
   // obeyed, so that they take its commands when they connect next.
@@ -42,7 +40,7 @@ class FleetDesk {
   void FinishDiscover(const std::string& cluster, absl::Time since, v1::DiscoverResponse* response) const;
   // Asks through the load balancers on a thread of its own, then answers.
   void FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response,
-                    std::function<void(grpc::Status)> done);
+                    std::function<void(absl::Status)> done);
 
   CoreLoop& core_;
   Registry& registry_;
@@ -52,7 +50,7 @@ class FleetDesk {
   const Clock& clock_;
   const std::string coordinator_uuid_;
   const std::function<v1::GetCoordinatorHostsResponse()> hosts_;
-  std::list<StoppableThread> asking_;
+  SideThreads asking_{core_};
 };
 
 }  // namespace jettyfleet

@@ -1,9 +1,7 @@
 #include "coordinator/server/metrics/metrics_page.h"
 
-#include <cstdint>
 #include <utility>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 
@@ -19,11 +17,9 @@ bool IsFor(const std::string& target, const std::string& path) { return target.s
 }  // namespace
 
 absl::Status MetricsPage::Open() {
-  const auto noted = notes_.All(kLastBackup);
+  const auto noted = notes_.GetInt(kLastBackup);
   if (!noted.ok()) return noted.status();
-  int64_t seconds = 0;
-  if (!noted->empty() && absl::SimpleAtoi(noted->begin()->second, &seconds))
-    last_backup_ = absl::FromUnixSeconds(seconds);
+  if (noted->has_value()) last_backup_ = absl::FromUnixSeconds(**noted);
   return absl::OkStatus();
 }
 

@@ -56,11 +56,9 @@ absl::Status NoticeDesk::Open() {
   auto told = notes_.All(kTold);
   if (!told.ok()) return told.status();
   conditions_.emplace(*std::move(told));
-  const auto counted = notes_.All(kLastNumber);
+  const auto counted = notes_.GetInt(kLastNumber);
   if (!counted.ok()) return counted.status();
-  uint64_t number = 0;
-  if (!counted->empty() && absl::SimpleAtoi(counted->begin()->second, &number))
-    last_number_ = std::max(last_number_, number);
+  last_number_ = std::max(last_number_, static_cast<uint64_t>(counted->value_or(0)));
   return absl::OkStatus();
 }
 

@@ -73,20 +73,16 @@ void PageDesk::Answer(const HttpRequest& request, HttpServer::Answered answered)
   core_.Post([this, request, answered = std::move(answered)] { Serve(request, answered); });
 }
 
-void PageDesk::Serve(const HttpRequest& request, const HttpServer::Answered& answered) {
+void PageDesk::Serve(const HttpRequest& request, const Answered& answered) {
   const PageAddress address = ParsePageAddress(request.target);
   if (address.folder == "sign-in") return SignIn(address.Query("word"), answered);
   const std::string session = CookieIn(request.cookie, kCookie);
   const v1::PageHolder* const holder = HolderOf(session);
   if (holder == nullptr) {
-    return Show(
-        "",
-        [] {
-          return NoticePage("Sign in",
-                            "You are not signed in. Run `jettyfleet ui` where you use the jettyfleet client. It prints "
-                            "an address that signs you in; it works once, within one minute.");
-        },
-        answered, 401);
+    return ShowNotice("", "Sign in",
+                      "You are not signed in. Run `jettyfleet ui` where you use the jettyfleet client. It prints "
+                      "an address that signs you in; it works once, within one minute.",
+                      answered, 401);
   }
   const std::string who = holder->who();
   if (address.folder == "sign-out") {
@@ -101,7 +97,7 @@ void PageDesk::Serve(const HttpRequest& request, const HttpServer::Answered& ans
   if (address.folder == "report") return SendReport(who, address.name, answered);
   if (address.folder == "schedules") return ShowSchedules(who, answered);
   if (address.folder == "journal") return ShowJournal(who, address, answered);
-  Refuse(who, {grpc::StatusCode::NOT_FOUND, "This page does not exist."}, answered);
+  Refuse(who, absl::NotFoundError("This page does not exist."), answered);
 }
 
 const v1::PageHolder* PageDesk::HolderOf(const std::string& session) {
@@ -110,18 +106,15 @@ const v1::PageHolder* PageDesk::HolderOf(const std::string& session) {
   return nullptr;
 }
 
-void PageDesk::SignIn(const std::string& word, const HttpServer::Answered& answered) {
+void PageDesk::SignIn(const std::string& word, const Answered& answered) {
   const absl::StatusOr<std::string> secret = sessions_.SignIn(word, clock_.WallNow());
-  if (!secret.ok()) {
-    return Show(
-        "", [text = std::string(secret.status().message())] { return NoticePage("Sign in", text); }, answered, 403);
-  }
+  if (!secret.ok()) return ShowNotice("", "Sign in", std::string(secret.status().message()), answered, 403);
   const absl::Duration left = FromProto(sessions_.Find(*secret, clock_.WallNow())->ends_at()) - clock_.WallNow();
   answered(GoTo("/", absl::StrCat(kCookie, "=", *secret, "; Max-Age=", absl::ToInt64Seconds(left),
                                   "; Path=/; HttpOnly; SameSite=Lax", secure_ ? "; Secure" : "")));
 }
 
-void PageDesk::Listen(const HttpRequest& request, const std::string& session, const HttpServer::Answered& answered) {
+void PageDesk::Listen(const HttpRequest& request, const std::string& session, const Answered& answered) {
   if (listeners_.size() >= kMostListeners) {
     return answered(Strict({503, "text/plain; charset=utf-8", "too many pages are open\n"}));
   }
@@ -157,30 +150,26 @@ void PageDesk::Tick() {
   }
 }
 
-void PageDesk::Show(const std::string& who, Make make, const HttpServer::Answered& answered, unsigned status) {
+void PageDesk::Show(const std::string& who, Make make, const Answered& answered, unsigned status) {
   aside_.Post([who, make = std::move(make), answered, status, now = clock_.WallNow()] {
     answered(Strict({status, kHtml, Document(make(), who, now)}));
   });
 }
 
-void PageDesk::Refuse(const std::string& who, const grpc::Status& status, const HttpServer::Answered& answered) {
-  const bool unknown = status.error_code() == grpc::StatusCode::NOT_FOUND;
-  Show(
-      who,
-      [title = unknown ? "Not found" : "This page cannot be shown", text = status.error_message()] {
-        return NoticePage(title, text);
-      },
-      answered, unknown ? 404 : 500);
+void PageDesk::ShowNotice(const std::string& who, const std::string& title, const std::string& text,
+                          const Answered& answered, unsigned status) {
+  Show(who, std::bind_front(NoticePage, title, text), answered, status);
 }
 
-void PageDesk::Hide(const std::string& who, const HttpServer::Answered& answered) {
-  Show(
-      who,
-      [] {
-        return NoticePage("Not for you",
-                          "You may not look at this cluster. `jettyfleet access test` shows what you may do.");
-      },
-      answered, 403);
+void PageDesk::Refuse(const std::string& who, const absl::Status& status, const Answered& answered) {
+  const bool unknown = absl::IsNotFound(status);
+  ShowNotice(who, unknown ? "Not found" : "This page cannot be shown", std::string(status.message()), answered,
+             unknown ? 404 : 500);
+}
+
+void PageDesk::Hide(const std::string& who, const Answered& answered) {
+  ShowNotice(who, "Not for you", "You may not look at this cluster. `jettyfleet access test` shows what you may do.",
+             answered, 403);
 }
 
 std::shared_ptr<const v1::GetStatusResponse> PageDesk::Fleet() {
@@ -200,7 +189,7 @@ std::shared_ptr<const v1::GetStatusResponse> PageDesk::Fleet() {
   return fleet_;
 }
 
-void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, const HttpServer::Answered& answered) {
+void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, const Answered& answered) {
   std::shared_ptr<const v1::GetStatusResponse> fleet = Fleet();
   if (sources_.narrows(who)) {
     auto seen = std::make_shared<v1::GetStatusResponse>(*fleet);
@@ -215,69 +204,60 @@ void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, con
       answered);
 }
 
-void PageDesk::ShowCluster(const std::string& who, const std::string& name, const HttpServer::Answered& answered) {
+void PageDesk::ShowCluster(const std::string& who, const std::string& name, const Answered& answered) {
+  if (name.empty()) return Refuse(who, absl::NotFoundError("The address names no cluster."), answered);
   v1::GetStatusRequest request;
   request.set_cluster(name);
-  auto status = std::make_shared<v1::GetStatusResponse>();
-  if (const grpc::Status found = sources_.status(request, status.get()); !found.ok() || name.empty()) {
-    return Refuse(who,
-                  name.empty() ? grpc::Status(grpc::StatusCode::NOT_FOUND, "The address names no cluster.") : found,
-                  answered);
-  }
-  if (!sources_.strip(who, status.get()) || status->clusters().empty()) return Hide(who, answered);
+  v1::GetStatusResponse status;
+  if (const absl::Status found = sources_.status(request, &status); !found.ok()) return Refuse(who, found, answered);
+  if (!sources_.strip(who, &status) || status.clusters().empty()) return Hide(who, answered);
   v1::ListOperationsRequest wanted;
   wanted.set_cluster(name);
   wanted.set_in_pages(true);
-  auto operations = std::make_shared<v1::ListOperationsResponse>();
-  if (const grpc::Status read = sources_.operations(wanted, operations.get()); !read.ok())
-    return Refuse(who, read, answered);
-  const int more = operations->operations_size() - kShownOperations;
-  if (more > 0) operations->mutable_operations()->DeleteSubrange(0, more);
-  Show(
-      who, [status, operations, now = clock_.WallNow()] { return ClusterPage(status->clusters(0), *operations, now); },
-      answered);
+  v1::ListOperationsResponse operations;
+  const absl::Status read = sources_.operations(wanted, &operations);
+  if (!read.ok()) return Refuse(who, read, answered);
+  const int more = operations.operations_size() - kShownOperations;
+  if (more > 0) operations.mutable_operations()->DeleteSubrange(0, more);
+  v1::ClusterStatus& cluster = *status.mutable_clusters(0);
+  Show(who, std::bind_front(ClusterPage, std::move(cluster), std::move(operations), clock_.WallNow()), answered);
 }
 
-void PageDesk::ShowOperations(const std::string& who, const PageAddress& address,
-                              const HttpServer::Answered& answered) {
+void PageDesk::ShowOperations(const std::string& who, const PageAddress& address, const Answered& answered) {
   v1::ListOperationsRequest request;
   request.set_in_pages(true);
   uint64_t before = 0;
   if (absl::SimpleAtoi(address.Query("before"), &before)) request.set_before(before);
-  auto operations = std::make_shared<v1::ListOperationsResponse>();
-  if (const grpc::Status read = sources_.operations(request, operations.get()); !read.ok())
-    return Refuse(who, read, answered);
-  sources_.strip(who, operations.get());
-  Show(
-      who, [operations, now = clock_.WallNow()] { return OperationsPage(*operations, now); }, answered);
+  v1::ListOperationsResponse operations;
+  const absl::Status read = sources_.operations(request, &operations);
+  if (!read.ok()) return Refuse(who, read, answered);
+  sources_.strip(who, &operations);
+  Show(who, std::bind_front(OperationsPage, std::move(operations), clock_.WallNow()), answered);
 }
 
-void PageDesk::ShowOperation(const std::string& who, const std::string& id, const HttpServer::Answered& answered) {
-  auto report = std::make_shared<v1::OperationReport>();
-  if (const grpc::Status found = sources_.operation(id, report.get()); !found.ok()) return Refuse(who, found, answered);
-  if (!sources_.strip(who, report.get())) return Hide(who, answered);
-  auto records = std::make_shared<std::vector<v1::JournalRecord>>();
+void PageDesk::ShowOperation(const std::string& who, const std::string& id, const Answered& answered) {
+  v1::OperationReport report;
+  if (const absl::Status found = sources_.operation(id, &report); !found.ok()) return Refuse(who, found, answered);
+  if (!sources_.strip(who, &report)) return Hide(who, answered);
+  std::vector<v1::JournalRecord> records;
   const absl::Status read = journal_.ReadOperation(id, [&records](const v1::JournalRecord& record) {
-    if (record.has_transition_predicted()) records->push_back(record);
+    if (record.has_transition_predicted()) records.push_back(record);
     return true;
   });
-  if (!read.ok()) return Refuse(who, {grpc::StatusCode::INTERNAL, std::string(read.message())}, answered);
+  if (!read.ok()) return Refuse(who, absl::InternalError(read.message()), answered);
   v1::GetStatusRequest request;
-  request.set_cluster(report->spec().cluster());
-  auto status = std::make_shared<v1::GetStatusResponse>();
+  request.set_cluster(report.spec().cluster());
+  v1::GetStatusResponse status;
   // The cluster may be gone by now.
-  if (!sources_.status(request, status.get()).ok()) status->add_clusters();
-  Show(
-      who,
-      [report, status, records, now = clock_.WallNow()] {
-        return OperationPage(*report, status->clusters(0), *records, now);
-      },
-      answered);
+  if (!sources_.status(request, &status).ok()) status.add_clusters();
+  v1::ClusterStatus& cluster = *status.mutable_clusters(0);
+  Show(who, std::bind_front(OperationPage, std::move(report), std::move(cluster), std::move(records), clock_.WallNow()),
+       answered);
 }
 
-void PageDesk::SendReport(const std::string& who, const std::string& id, const HttpServer::Answered& answered) {
+void PageDesk::SendReport(const std::string& who, const std::string& id, const Answered& answered) {
   auto report = std::make_shared<v1::OperationReport>();
-  if (const grpc::Status found = sources_.operation(id, report.get()); !found.ok()) return Refuse(who, found, answered);
+  if (const absl::Status found = sources_.operation(id, report.get()); !found.ok()) return Refuse(who, found, answered);
   if (!sources_.strip(who, report.get())) return Hide(who, answered);
   aside_.Post([report, answered, now = clock_.WallNow()] {
     answered(Strict({200,
@@ -287,42 +267,40 @@ void PageDesk::SendReport(const std::string& who, const std::string& id, const H
   });
 }
 
-void PageDesk::ShowSchedules(const std::string& who, const HttpServer::Answered& answered) {
+void PageDesk::ShowSchedules(const std::string& who, const Answered& answered) {
   v1::ListSchedulesRequest request;
-  auto schedules = std::make_shared<v1::ListSchedulesResponse>();
+  v1::ListSchedulesResponse schedules;
   do {
     v1::ListSchedulesResponse page;
     sources_.schedules(request, &page);
     request.set_after(page.next());
-    schedules->MergeFrom(page);
+    schedules.MergeFrom(page);
   } while (!request.after().empty());
-  sources_.strip(who, schedules.get());
-  Show(
-      who, [schedules] { return SchedulesPage(*schedules); }, answered);
+  sources_.strip(who, &schedules);
+  Show(who, std::bind_front(SchedulesPage, std::move(schedules)), answered);
 }
 
-void PageDesk::ShowJournal(const std::string& who, const PageAddress& address, const HttpServer::Answered& answered) {
+void PageDesk::ShowJournal(const std::string& who, const PageAddress& address, const Answered& answered) {
   uint64_t before = 0;
   if (!absl::SimpleAtoi(address.Query("before"), &before) || before == 0) before = journal_.LastSequence() + 1;
   const uint64_t step = address.name.empty() ? kReadRecords : kReadOfCluster;
   const uint64_t after = before > step ? before - step : 0;
-  auto records = std::make_shared<std::vector<v1::JournalRecord>>();
+  std::vector<v1::JournalRecord> records;
   const auto take = [&records, before](const v1::JournalRecord& record) {
     if (record.sequence() >= before) return false;
-    if (IsNews(record)) records->push_back(record);
+    if (IsNews(record)) records.push_back(record);
     return true;
   };
   const absl::Status read =
       address.name.empty() ? journal_.Read(after, take) : journal_.ReadCluster(address.name, after, take);
-  if (!read.ok()) return Refuse(who, {grpc::StatusCode::INTERNAL, std::string(read.message())}, answered);
-  std::erase_if(*records, [&](v1::JournalRecord& record) { return !sources_.strip(who, &record); });
+  if (!read.ok()) return Refuse(who, absl::InternalError(read.message()), answered);
+  std::erase_if(records, [&](v1::JournalRecord& record) { return !sources_.strip(who, &record); });
   uint64_t earlier = after == 0 ? 0 : after + 1;
-  if (records->size() > kShownRecords) {
-    records->erase(records->begin(), records->end() - kShownRecords);
-    earlier = records->front().sequence();
+  if (records.size() > kShownRecords) {
+    records.erase(records.begin(), records.end() - kShownRecords);
+    earlier = records.front().sequence();
   }
-  Show(
-      who, [records, cluster = address.name, earlier] { return JournalPage(*records, cluster, earlier); }, answered);
+  Show(who, std::bind_front(JournalPage, std::move(records), address.name, earlier), answered);
 }
 
 }  // namespace jettyfleet

@@ -2,8 +2,6 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_PAGE_PAGE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_PAGE_PAGE_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <atomic>
 #include <functional>
 #include <list>
@@ -35,9 +33,9 @@ class PageDesk {
  public:
   // As the client's requests are answered.
   struct Sources {
-    std::function<grpc::Status(const v1::GetStatusRequest&, v1::GetStatusResponse*)> status;
-    std::function<grpc::Status(const v1::ListOperationsRequest&, v1::ListOperationsResponse*)> operations;
-    std::function<grpc::Status(const std::string& id, v1::OperationReport*)> operation;  // with its seconds
+    std::function<absl::Status(const v1::GetStatusRequest&, v1::GetStatusResponse*)> status;
+    std::function<absl::Status(const v1::ListOperationsRequest&, v1::ListOperationsResponse*)> operations;
+    std::function<absl::Status(const std::string& id, v1::OperationReport*)> operation;  // with its seconds
     std::function<void(const v1::ListSchedulesRequest&, v1::ListSchedulesResponse*)> schedules;
     // Clusters that an operation has right now: what clients feel changes every second.
     std::function<std::vector<std::string>()> busy;
@@ -80,24 +78,27 @@ class PageDesk {
     HttpServer::Answered tell;
     std::shared_ptr<const std::atomic<bool>> gone;
   };
+  using Answered = HttpServer::Answered;
   using Make = std::function<PageView()>;
 
-  void Serve(const HttpRequest& request, const HttpServer::Answered& answered);
-  void SignIn(const std::string& word, const HttpServer::Answered& answered);
-  void Listen(const HttpRequest& request, const std::string& session, const HttpServer::Answered& answered);
+  void Serve(const HttpRequest& request, const Answered& answered);
+  void SignIn(const std::string& word, const Answered& answered);
+  void Listen(const HttpRequest& request, const std::string& session, const Answered& answered);
   // Makes the document aside. `make` holds all that it needs.
-  void Show(const std::string& who, Make make, const HttpServer::Answered& answered, unsigned status = 200);
-  void Refuse(const std::string& who, const grpc::Status& status, const HttpServer::Answered& answered);
+  void Show(const std::string& who, Make make, const Answered& answered, unsigned status = 200);
+  void ShowNotice(const std::string& who, const std::string& title, const std::string& text, const Answered& answered,
+                  unsigned status);
+  void Refuse(const std::string& who, const absl::Status& status, const Answered& answered);
   // Of a cluster that `who` may not look at.
-  void Hide(const std::string& who, const HttpServer::Answered& answered);
+  void Hide(const std::string& who, const Answered& answered);
 
-  void ShowFleet(const std::string& who, const PageAddress& address, const HttpServer::Answered& answered);
-  void ShowCluster(const std::string& who, const std::string& name, const HttpServer::Answered& answered);
-  void ShowOperations(const std::string& who, const PageAddress& address, const HttpServer::Answered& answered);
-  void ShowOperation(const std::string& who, const std::string& id, const HttpServer::Answered& answered);
-  void SendReport(const std::string& who, const std::string& id, const HttpServer::Answered& answered);
-  void ShowSchedules(const std::string& who, const HttpServer::Answered& answered);
-  void ShowJournal(const std::string& who, const PageAddress& address, const HttpServer::Answered& answered);
+  void ShowFleet(const std::string& who, const PageAddress& address, const Answered& answered);
+  void ShowCluster(const std::string& who, const std::string& name, const Answered& answered);
+  void ShowOperations(const std::string& who, const PageAddress& address, const Answered& answered);
+  void ShowOperation(const std::string& who, const std::string& id, const Answered& answered);
+  void SendReport(const std::string& who, const std::string& id, const Answered& answered);
+  void ShowSchedules(const std::string& who, const Answered& answered);
+  void ShowJournal(const std::string& who, const PageAddress& address, const Answered& answered);
 
   // nullptr: nobody is signed in there, or is shut out by now.
   const v1::PageHolder* HolderOf(const std::string& session);

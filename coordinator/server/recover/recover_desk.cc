@@ -21,16 +21,6 @@ bool IsAsked(const v1::ClusterDescription& description) {
 
 }  // namespace
 
-void RecoverDesk::OnChanged(const std::string& cluster) { StepSoon(cluster, absl::ZeroDuration()); }
-
-void RecoverDesk::StepSoon(const std::string& cluster, absl::Duration delay) {
-  if (!coming_.insert(cluster).second) return;
-  core_.PostAfter(delay, [this, cluster] {
-    coming_.erase(cluster);
-    Step(cluster);
-  });
-}
-
 void RecoverDesk::Step(const std::string& cluster) {
   const ClusterView* const view = registry_.Find(cluster);
   if (view == nullptr || !IsAsked(view->description)) {
@@ -53,7 +43,7 @@ void RecoverDesk::Step(const std::string& cluster) {
     agents_.Observe(cluster, node, observe);
   }
   if (todo.tell.has_value()) Tell(*view, *todo.tell, now);
-  if (todo.again || todo.tell.has_value()) StepSoon(cluster, kAgain);
+  if (todo.again || todo.tell.has_value()) steps_.Post(cluster, kAgain);
 }
 
 void RecoverDesk::Tell(const ClusterView& view, const RecoverWatch::Failure& failure, absl::Time now) {
@@ -68,7 +58,7 @@ void RecoverDesk::Tell(const ClusterView& view, const RecoverWatch::Failure& fai
   order.ended = [this, cluster, node = failure.node](const absl::Status& status) {
     if (!status.ok()) events_.Add(cluster, node, absl::StrCat("Pacemaker was not told that ", status.message()));
     if (const auto watched = clusters_.find(cluster); watched != clusters_.end()) watched->second.tells = false;
-    StepSoon(cluster, absl::ZeroDuration());
+    steps_.Post(cluster);
   };
   // Otherwise somebody else holds the cluster, and the failure is judged again.
   clusters_[cluster].tells = changes_.Begin(std::move(order)).ok();

@@ -2,8 +2,8 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_RECOVER_RECOVER_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_RECOVER_RECOVER_DESK_H_
 
+#include <functional>
 #include <map>
-#include <set>
 #include <string>
 
 #include "common/clock.h"
@@ -24,7 +24,7 @@ class RecoverDesk {
   // All are borrowed and outlive it.
   RecoverDesk(CoreLoop& core, Registry& registry, Agents& agents, ChangeDesk& changes, const Clock& clock,
               const ClusterClaims& claims, EventLog& events)
-      : core_(core),
+      : steps_(core, std::bind_front(&RecoverDesk::Step, this)),
         registry_(registry),
         agents_(agents),
         changes_(changes),
@@ -33,7 +33,7 @@ class RecoverDesk {
         events_(events) {}
 
   // The cluster's view has changed. Decides nothing before it returns.
-  void OnChanged(const std::string& cluster);
+  void OnChanged(const std::string& cluster) { steps_.Post(cluster); }
 
  private:
   struct Watched {
@@ -41,11 +41,10 @@ class RecoverDesk {
     bool tells = false;  // of one failure
   };
 
-  void StepSoon(const std::string& cluster, absl::Duration delay);
   void Step(const std::string& cluster);
   void Tell(const ClusterView& view, const RecoverWatch::Failure& failure, absl::Time now);
 
-  CoreLoop& core_;
+  PostOnce steps_;
   Registry& registry_;
   Agents& agents_;
   ChangeDesk& changes_;
@@ -53,7 +52,6 @@ class RecoverDesk {
   const ClusterClaims& claims_;
   EventLog& events_;
   std::map<std::string, Watched> clusters_;
-  std::set<std::string> coming_;  // clusters whose Step is posted
   absl::Time stepped_at_ = absl::InfinitePast();
 };
 

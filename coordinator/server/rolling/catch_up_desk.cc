@@ -1,8 +1,6 @@
 #include "coordinator/server/rolling/catch_up_desk.h"
 
 #include <algorithm>
-#include <iterator>
-#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -59,14 +57,6 @@ bool Serves(const ClusterView& view, const HostView& dc, const std::string& key)
 
 }  // namespace
 
-void CatchUpDesk::OnChanged(const std::string& cluster) {
-  if (!coming_.insert(cluster).second) return;
-  core_.PostAfter(pauses_.look, [this, cluster] {
-    coming_.erase(cluster);
-    Step(cluster);
-  });
-}
-
 void CatchUpDesk::Step(const std::string& cluster) {
   const ClusterView* const view = registry_.Find(cluster);
   if (view == nullptr || !claims_.HolderOf(cluster).empty()) return;
@@ -80,16 +70,14 @@ void CatchUpDesk::Step(const std::string& cluster) {
   stepped_at_ = now;
   absl::Time& read = read_.try_emplace(cluster, absl::InfinitePast()).first->second;
   if (IsOutdated(*view, *dc)) {
-    LookLater(cluster);
+    later_.Post(cluster, pauses_.ask_again);
     if (now - read < pauses_.ask_again) return;
     read = now;
     return agents_.ObserveCluster(cluster, dc->host);
   }
   // It has helped. Whoever loses the mark of its release afterwards, as by an old configuration that is written back,
   // is helped again at once.
-  for (auto tried = tried_.begin(); tried != tried_.end();) {
-    tried = Serves(*view, *dc, tried->first) ? tried_.erase(tried) : std::next(tried);
-  }
+  std::erase_if(tried_, [&](const auto& tried) { return Serves(*view, *dc, tried.first); });
   if (!MayBeHeldBack(*view, *dc)) return;
   if (now - std::max(read, dc->fresh.cib) >= kReadAgain) {
     read = now;
@@ -103,14 +91,6 @@ void CatchUpDesk::Step(const std::string& cluster) {
     tried_[key] = now;
     return Begin(cluster, node);
   }
-}
-
-void CatchUpDesk::LookLater(const std::string& cluster) {
-  if (!later_.insert(cluster).second) return;
-  core_.PostAfter(pauses_.ask_again, [this, cluster] {
-    later_.erase(cluster);
-    OnChanged(cluster);
-  });
 }
 
 void CatchUpDesk::Begin(const std::string& cluster, const HeldBackNode& node) {

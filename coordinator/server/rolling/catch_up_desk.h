@@ -4,7 +4,6 @@
 
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -48,12 +47,10 @@ class CatchUpDesk {
         pauses_(pauses) {}
 
   // The cluster's view has changed. Decides nothing before it returns.
-  void OnChanged(const std::string& cluster);
+  void OnChanged(const std::string& cluster) { steps_.Post(cluster, pauses_.look); }
 
  private:
   void Step(const std::string& cluster);
-  // The view may not change again by itself.
-  void LookLater(const std::string& cluster);
   void Begin(const std::string& cluster, const HeldBackNode& node);
 
   CoreLoop& core_;
@@ -64,8 +61,9 @@ class CatchUpDesk {
   const Clock& clock_;
   const BeginOne begin_;
   const CatchUpPauses pauses_;
-  std::set<std::string> coming_;             // clusters whose Step is posted
-  std::set<std::string> later_;              // the same, for when the DC may know more
+  PostOnce steps_{core_, std::bind_front(&CatchUpDesk::Step, this)};
+  // For when the DC may know more: the view may not change again by itself.
+  PostOnce later_{core_, std::bind_front(&CatchUpDesk::OnChanged, this)};
   std::map<std::string, absl::Time> read_;   // by cluster: when its DC was asked
   std::map<std::string, absl::Time> tried_;  // by cluster, node and release
   absl::Time stepped_at_ = absl::InfinitePast();

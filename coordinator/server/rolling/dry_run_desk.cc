@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/rolling/gate/gate.h"
@@ -15,7 +14,6 @@
 #include "coordinator/rolling/visit/address_move.h"
 #include "coordinator/rolling/visit/predicted_harm.h"
 #include "coordinator/rolling/visit/prediction_step.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -43,16 +41,16 @@ std::vector<GateProblem> GateNow(const v1::DrillSpec& spec, ClusterView view, co
 void DryRunDesk::DryRun(v1::DrillSpec spec, v1::DryRunDrillResponse* response, Done done) {
   const ClusterView& view = *registry_.Find(spec.cluster());
   if (runs_.size() >= kMostWaiting) {
-    return done({grpc::StatusCode::RESOURCE_EXHAUSTED,
-                 absl::StrCat(kMostWaiting, " callers wait for a dry run already; try again later")});
+    return done(absl::ResourceExhaustedError(
+        absl::StrCat(kMostWaiting, " callers wait for a dry run already; try again later")));
   }
   FillDefaults(view.description, &spec);
-  if (const absl::Status valid = CheckSpec(view.description, spec); !valid.ok()) return done(ToGrpc(valid));
+  if (const absl::Status valid = CheckSpec(view.description, spec); !valid.ok()) return done(valid);
   v1::DrillSpec aimed = spec;
   const HostView* const dc = DcView(view);
   if (TraitsOf(spec).aimed_at_dc && dc != nullptr) aimed.add_nodes(dc->host);
   absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(aimed, view);
-  if (!visits.ok()) return done(ToGrpc(visits.status()));
+  if (!visits.ok()) return done(visits.status());
   const absl::Time now = clock_.WallNow();
   Run run;
   run.id = NewOperationId(kIdPrefix, now);
@@ -83,7 +81,7 @@ void DryRunDesk::AskNext(uint64_t number) {
   }
   const Done done = std::move(run.done);
   runs_.erase(number);
-  done(grpc::Status::OK);
+  done(absl::OkStatus());
 }
 
 bool DryRunDesk::Ask(uint64_t number, Run* run) {
@@ -99,15 +97,11 @@ bool DryRunDesk::Ask(uint64_t number, Run* run) {
   if (!look.has_value()) return false;
   v1::Action action;
   *action.mutable_predict_transition() = *look;
-  action.set_id(absl::StrCat(run->id, "/", visit->node(), "/predict"));
-  action.set_operation_id(run->id);
-  action.set_epoch(view.epoch);
-  *action.mutable_timeout() = ToProto(kPredictTimeout - absl::Seconds(1));
   const auto answered = [this, number](const v1::ActionResult& result) {
     Take(&runs_.at(number), result);
     AskNext(number);
   };
-  if (agents_.Ask(run->spec.cluster(), dc->host, action, kPredictTimeout, answered)) return true;
+  if (agents_.Look(view, dc->host, run->id, visit->node() + "/predict", action, kPredictTimeout, answered)) return true;
   visit->mutable_predicted()->set_error(absl::StrCat("the agent of ", dc->host, ", the DC, is not connected"));
   return false;
 }

@@ -3,13 +3,12 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ROLLING_DRY_RUN_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ROLLING_DRY_RUN_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <cstdint>
 #include <functional>
 #include <map>
 #include <string>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/registry.h"
@@ -22,7 +21,7 @@ namespace jettyfleet {
 // Core thread only; owned by the Coordinator. Takes no lock and writes no journal: agents only look.
 class DryRunDesk {
  public:
-  using Done = std::function<void(grpc::Status)>;
+  using Done = std::function<void(absl::Status)>;
 
   // All are borrowed and outlive it.
   DryRunDesk(Registry& registry, Agents& agents, const ClusterClaims& claims, const Clock& clock)

@@ -14,6 +14,7 @@
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/history/seconds_keeper.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/rolling/operation.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/spec.h"
@@ -42,7 +43,8 @@ struct OperationDesk::Running final : Dispatcher {
 
   void Send(const SendAction& action) override {
     const auto take = [&core_desk = desk, name = cluster, id = runner.operation().id](const v1::ActionResult& result) {
-      core_desk.OnResult(name, id, result);
+      // An operation that no longer runs needs no answer.
+      if (core_desk.RunningOn(name) == id) core_desk.running_.at(name)->input.results[result.action_id()] = result;
     };
     // The engine has its own patience.
     if (!desk.agents_.Ask(cluster, action.host, action.action, absl::InfiniteDuration(), take)) {
@@ -202,61 +204,60 @@ void OperationDesk::Complete(v1::DrillSpec* spec) const {
   FillDefaults(description, spec, agents_.starts().Longest(spec->cluster(), resource));
 }
 
-grpc::Status OperationDesk::Start(v1::DrillSpec spec, std::string* operation_id) {
+absl::Status OperationDesk::Start(v1::DrillSpec spec, std::string* operation_id) {
   const ClusterView& view = *registry_.Find(spec.cluster());
   const std::string id =
       operation_id->empty() ? NewOperationId(spec.has_rollout() ? "ro" : "d", clock_.WallNow()) : *operation_id;
   absl::StatusOr<ClusterClaims::Claim> claim = TakeCluster(spec, id);
-  if (!claim.ok()) return ToGrpc(claim.status());
+  if (!claim.ok()) return claim.status();
   Complete(&spec);
-  if (const absl::Status valid = CheckSpec(view.description, spec); !valid.ok()) return ToGrpc(valid);
+  if (const absl::Status valid = CheckSpec(view.description, spec); !valid.ok()) return valid;
   const HostView* const dc = DcView(view);
   for (const std::string& node : spec.nodes()) {
     // One that is off, and any for a moment, may not have been heard since the coordinator began.
     const bool may_be = dc == nullptr || FindMember(dc->report.cluster().nodes(), node) != nullptr;
     if (!view.nodes.contains(node) && !may_be && spec.rollout().rolls_back().empty()) {
-      return {grpc::StatusCode::INVALID_ARGUMENT,
-              absl::StrCat("cluster ", spec.cluster(), " has no node ", node, " with an agent; it has ",
-                           absl::StrJoin(view.nodes, ", ",
-                                         [](std::string* out, const auto& entry) { out->append(entry.first); }))};
+      return absl::InvalidArgumentError(absl::StrCat(
+          "cluster ", spec.cluster(), " has no node ", node, " with an agent; it has ",
+          absl::StrJoin(view.nodes, ", ", [](std::string* out, const auto& entry) { out->append(entry.first); })));
     }
   }
   *operation_id = id;
   return Begin(spec, id, *std::move(claim));
 }
 
-grpc::Status OperationDesk::StartFollowing(const v1::DrillSpec& spec, const std::string& operation_id) {
+absl::Status OperationDesk::StartFollowing(const v1::DrillSpec& spec, const std::string& operation_id) {
   absl::StatusOr<ClusterClaims::Claim> claim = TakeCluster(spec, operation_id);
-  if (!claim.ok()) return ToGrpc(claim.status());
+  if (!claim.ok()) return claim.status();
   registry_.Expect(spec.cluster());
   if (const absl::Status valid = CheckSpec(registry_.Find(spec.cluster())->description, spec); !valid.ok()) {
-    return ToGrpc(valid);
+    return valid;
   }
   return Begin(spec, operation_id, *std::move(claim));
 }
 
-grpc::Status OperationDesk::Begin(const v1::DrillSpec& spec, const std::string& operation_id,
+absl::Status OperationDesk::Begin(const v1::DrillSpec& spec, const std::string& operation_id,
                                   ClusterClaims::Claim claim) {
-  v1::JournalRecord began = RecordOf({operation_id, spec.cluster(), spec.who(), spec.why()}, clock_.WallNow());
-  *began.mutable_operation_began()->mutable_spec() = spec;
+  const v1::JournalRecord began =
+      OperationBeganRecord({clock_.WallNow(), operation_id, spec.cluster(), spec.who(), spec.why()}, spec);
   auto running = std::make_unique<Running>(*this, std::move(claim));
-  if (const absl::Status begun = running->runner.Begin(began); !begun.ok()) return ToGrpc(begun);
+  if (const absl::Status begun = running->runner.Begin(began); !begun.ok()) return begun;
   follower_(running->runner.operation());
   running_[spec.cluster()] = std::move(running);
   core_.Post([this, cluster = spec.cluster()] { Tick(cluster); });
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status OperationDesk::SetPause(const std::string& operation_id, bool pause, const std::string& who,
+absl::Status OperationDesk::SetPause(const std::string& operation_id, bool pause, const std::string& who,
                                      const std::string& why) {
   Running* const running = FindRunning(operation_id);
   if (running == nullptr) {
-    return {grpc::StatusCode::NOT_FOUND,
-            absl::StrCat("operation ", operation_id, " is not running; see 'jettyfleet rollout list'")};
+    return absl::NotFoundError(
+        absl::StrCat("operation ", operation_id, " is not running; see 'jettyfleet rollout list'"));
   }
   running->input.pause_request = {pause, why.empty() ? who : absl::StrCat(who, ": ", why), clock_.WallNow()};
   core_.Post([this, cluster = running->cluster] { OnChanged(cluster); });
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
 void OperationDesk::Watch(const std::string& cluster, const std::string& operation_id,
@@ -270,12 +271,12 @@ void OperationDesk::Watch(const std::string& cluster, const std::string& operati
     return;
   }
   v1::WatchOperationResponse response;
-  const grpc::Status got = Get(cluster, operation_id, response.mutable_report());
+  const absl::Status got = Get(cluster, operation_id, response.mutable_report());
   if (got.ok()) stream->Write(std::move(response));
   stream->Close(got);
 }
 
-grpc::Status OperationDesk::List(const v1::ListOperationsRequest& request, v1::ListOperationsResponse* response) const {
+absl::Status OperationDesk::List(const v1::ListOperationsRequest& request, v1::ListOperationsResponse* response) const {
   std::vector<std::pair<uint64_t, std::string>> newest;  // by their first record
   bool earlier = false;
   const auto take = [&](const v1::JournalRecord& record) {
@@ -286,7 +287,7 @@ grpc::Status OperationDesk::List(const v1::ListOperationsRequest& request, v1::L
     return !earlier;
   };
   if (const absl::Status read = journal_.ReadBeginnings(request.cluster(), request.before(), take); !read.ok()) {
-    return ToGrpc(read);
+    return read;
   }
   std::vector<v1::OperationReport> reports;
   std::size_t bytes = 0;
@@ -295,35 +296,35 @@ grpc::Status OperationDesk::List(const v1::ListOperationsRequest& request, v1::L
       earlier = true;
       break;
     }
-    if (const grpc::Status got = Get("", id, &reports.emplace_back()); !got.ok()) return got;
+    if (const absl::Status got = Get("", id, &reports.emplace_back()); !got.ok()) return got;
     bytes += reports.back().ByteSizeLong();
   }
   if (!request.in_pages() && bytes > kLongestAnswerBytes) {
-    return {grpc::StatusCode::OUT_OF_RANGE,
-            "these operations are too many for this version of the client; name a cluster, or update the client"};
+    return absl::OutOfRangeError(
+        "these operations are too many for this version of the client; name a cluster, or update the client");
   }
   if (request.in_pages() && earlier) response->set_next(newest[reports.size() - 1].first);
   for (auto report = reports.rbegin(); report != reports.rend(); ++report) {
     *response->add_operations() = std::move(*report);
   }
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status OperationDesk::Recall(const std::string& cluster, const std::function<bool(const v1::DrillSpec&)>& wanted,
+absl::Status OperationDesk::Recall(const std::string& cluster, const std::function<bool(const v1::DrillSpec&)>& wanted,
                                    v1::ListOperationsResponse* response) const {
   std::vector<std::string> newest;
   const absl::Status read = journal_.ReadBeginnings(cluster, 0, [&](const v1::JournalRecord& record) {
     if (wanted(record.operation_began().spec())) newest.push_back(record.operation_id());
     return newest.size() < kMostListed;
   });
-  if (!read.ok()) return ToGrpc(read);
+  if (!read.ok()) return read;
   for (auto id = newest.rbegin(); id != newest.rend(); ++id) {
-    if (const grpc::Status got = Get("", *id, response->add_operations()); !got.ok()) return got;
+    if (const absl::Status got = Get("", *id, response->add_operations()); !got.ok()) return got;
   }
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status OperationDesk::Get(const std::string& cluster, const std::string& operation_id,
+absl::Status OperationDesk::Get(const std::string& cluster, const std::string& operation_id,
                                 v1::OperationReport* report) const {
   std::string id = operation_id;
   if (id.empty()) {
@@ -331,26 +332,26 @@ grpc::Status OperationDesk::Get(const std::string& cluster, const std::string& o
       id = record.operation_id();
       return false;
     });
-    if (!read.ok()) return ToGrpc(read);
+    if (!read.ok()) return read;
     if (id.empty()) {
-      return {grpc::StatusCode::NOT_FOUND, absl::StrCat("cluster ", cluster, " has had no operation yet")};
+      return absl::NotFoundError(absl::StrCat("cluster ", cluster, " has had no operation yet"));
     }
   }
   if (const Running* const running = FindRunning(id); running != nullptr) {
     *report = ReportOf(*running);
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
   Operation operation;
-  if (const grpc::Status replayed = Replay(cluster, id, &operation); !replayed.ok()) return replayed;
+  if (const absl::Status replayed = Replay(cluster, id, &operation); !replayed.ok()) return replayed;
   // With its nodes as they are now: in the morning people ask whether they serve.
   const ClusterView* const view = registry_.Find(operation.cluster);
   *report = Report(operation, view == nullptr ? ClusterView() : *view, TrafficView());
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status OperationDesk::GetWithSeconds(const std::string& cluster, const std::string& operation_id,
+absl::Status OperationDesk::GetWithSeconds(const std::string& cluster, const std::string& operation_id,
                                            v1::OperationReport* report) const {
-  if (const grpc::Status got = Get(cluster, operation_id, report); !got.ok()) return got;
+  if (const absl::Status got = Get(cluster, operation_id, report); !got.ok()) return got;
   absl::StatusOr<std::vector<v1::TrafficSecond>> rows;
   std::vector<v1::StepMark> marks;
   if (const Running* const running = FindRunning(report->id()); running != nullptr) {
@@ -358,17 +359,17 @@ grpc::Status OperationDesk::GetWithSeconds(const std::string& cluster, const std
     marks = StepMarks(running->runner.operation());
   } else {
     Operation operation;
-    if (const grpc::Status replayed = Replay("", report->id(), &operation); !replayed.ok()) return replayed;
+    if (const absl::Status replayed = Replay("", report->id(), &operation); !replayed.ok()) return replayed;
     rows = history_.FindSeconds(report->id());
     marks = StepMarks(operation);
   }
-  if (!rows.ok()) return ToGrpc(rows.status());
+  if (!rows.ok()) return rows.status();
   *report->mutable_seconds()->mutable_rows() = {rows->begin(), rows->end()};
   *report->mutable_seconds()->mutable_marks() = {marks.begin(), marks.end()};
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status OperationDesk::Replay(const std::string& cluster, const std::string& operation_id,
+absl::Status OperationDesk::Replay(const std::string& cluster, const std::string& operation_id,
                                    Operation* operation) const {
   absl::Status applied;
   bool any = false;
@@ -377,11 +378,11 @@ grpc::Status OperationDesk::Replay(const std::string& cluster, const std::string
     if (any) applied = Apply(record, operation);
     return any && applied.ok();
   });
-  if (!read.ok()) return ToGrpc(read);
-  if (!applied.ok()) return ToGrpc(applied);
-  if (any && (cluster.empty() || operation->cluster == cluster)) return grpc::Status::OK;
-  return {grpc::StatusCode::NOT_FOUND, absl::StrCat("unknown operation ", operation_id,
-                                                    "; see 'jettyfleet drill list' and 'jettyfleet rollout list'")};
+  if (!read.ok()) return read;
+  if (!applied.ok()) return applied;
+  if (any && (cluster.empty() || operation->cluster == cluster)) return absl::OkStatus();
+  return absl::NotFoundError(
+      absl::StrCat("unknown operation ", operation_id, "; see 'jettyfleet drill list' and 'jettyfleet rollout list'"));
 }
 
 v1::OperationReport OperationDesk::ReportOf(const Running& running) const {
@@ -395,30 +396,16 @@ OperationDesk::Running* OperationDesk::FindRunning(const std::string& operation_
   return nullptr;
 }
 
-absl::StatusOr<std::map<std::string, std::string>> OperationDesk::Newest() const {
+absl::StatusOr<std::map<std::string, std::string>> OperationDesk::Newest(absl::Time since,
+                                                                         bool (*wanted)(const v1::DrillSpec&)) const {
   std::map<std::string, std::string> newest;
-  const absl::Status read = journal_.ReadBeginnings("", 0, [&newest](const v1::JournalRecord& record) {
-    newest.emplace(record.cluster(), record.operation_id());
+  const absl::Status read = journal_.ReadBeginnings("", 0, [&](const v1::JournalRecord& record) {
+    if (FromProto(record.at()) < since) return false;
+    if (wanted(record.operation_began().spec())) newest.emplace(record.cluster(), record.operation_id());
     return true;
   });
   if (!read.ok()) return read;
   return newest;
-}
-
-absl::StatusOr<std::vector<std::string>> OperationDesk::NewestRollouts(absl::Time since) const {
-  std::map<std::string, std::string> newest;
-  const absl::Status read = journal_.ReadBeginnings("", 0, [&](const v1::JournalRecord& record) {
-    if (FromProto(record.at()) < since) return false;
-    const v1::RolloutSpec& rollout = record.operation_began().spec().rollout();
-    const bool counts = record.operation_began().spec().has_rollout() && !rollout.restart_only() &&
-                        !rollout.has_task() && !rollout.catches_up();
-    if (counts) newest.emplace(record.cluster(), record.operation_id());
-    return true;
-  });
-  if (!read.ok()) return read;
-  std::vector<std::string> ids;
-  for (const auto& [cluster, id] : newest) ids.push_back(id);
-  return ids;
 }
 
 void OperationDesk::Tick(const std::string& cluster) {
@@ -426,11 +413,6 @@ void OperationDesk::Tick(const std::string& cluster) {
   const std::string id = RunningOn(cluster);
   OnChanged(cluster);
   if (!id.empty() && RunningOn(cluster) == id) core_.PostAfter(kOperationTick, [this, cluster] { Tick(cluster); });
-}
-
-void OperationDesk::OnResult(const std::string& cluster, const std::string& operation_id,
-                             const v1::ActionResult& result) {
-  if (RunningOn(cluster) == operation_id) running_.at(cluster)->input.results[result.action_id()] = result;
 }
 
 void OperationDesk::OnChanged(const std::string& cluster) {
@@ -450,7 +432,7 @@ void OperationDesk::OnChanged(const std::string& cluster) {
   if (running.probe != nullptr) running.seconds.KeepLast(running.runner.operation().id, *running.probe);
   const Operation ended = running.runner.operation();
   LogInfo(absl::StrCat("operation ", ended.id, " on ", cluster, " has ended"));
-  for (const std::shared_ptr<WatchStream>& watcher : running.watchers) watcher->Close(grpc::Status::OK);
+  for (const std::shared_ptr<WatchStream>& watcher : running.watchers) watcher->Close(absl::OkStatus());
   running_.erase(found);
   // Last: it may begin what follows.
   follower_(ended);
@@ -469,10 +451,8 @@ void OperationDesk::Tell(Running* running) {
   }
   running->told = std::move(text);
   running->told_at = now;
-  auto& watchers = running->watchers;
-  watchers.erase(std::remove_if(watchers.begin(), watchers.end(), [](const auto& watcher) { return watcher->over(); }),
-                 watchers.end());
-  for (const std::shared_ptr<WatchStream>& watcher : watchers) watcher->Write(response);
+  std::erase_if(running->watchers, [](const auto& watcher) { return watcher->over(); });
+  for (const std::shared_ptr<WatchStream>& watcher : running->watchers) watcher->Write(response);
 }
 
 }  // namespace jettyfleet

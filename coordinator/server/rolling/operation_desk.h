@@ -2,10 +2,7 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ROLLING_OPERATION_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ROLLING_OPERATION_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -59,29 +56,28 @@ class OperationDesk {
   void Complete(v1::DrillSpec* spec) const;
   // `spec` names its cluster and says who and why; what else is left out is filled in. It begins under `*operation_id`
   // where that is not empty, else under a new one.
-  grpc::Status Start(v1::DrillSpec spec, std::string* operation_id);
+  absl::Status Start(v1::DrillSpec spec, std::string* operation_id);
   // The same for an operation that follows from another: `spec` is complete, and its agents may not be heard yet.
-  grpc::Status StartFollowing(const v1::DrillSpec& spec, const std::string& operation_id);
+  absl::Status StartFollowing(const v1::DrillSpec& spec, const std::string& operation_id);
   // It rests before its next node, or goes on with it. NOT_FOUND: it is not running.
-  grpc::Status SetPause(const std::string& operation_id, bool pause, const std::string& who, const std::string& why);
+  absl::Status SetPause(const std::string& operation_id, bool pause, const std::string& who, const std::string& why);
   void Watch(const std::string& cluster, const std::string& operation_id, std::shared_ptr<WatchStream> stream);
   // The cluster it names is known, or it names none.
-  grpc::Status List(const v1::ListOperationsRequest& request, v1::ListOperationsResponse* response) const;
+  absl::Status List(const v1::ListOperationsRequest& request, v1::ListOperationsResponse* response) const;
   // For the coordinator's own questions, whose answers have no limit of bytes: the newest operations whose order is
   // `wanted`, the newest last. An empty cluster: all.
-  grpc::Status Recall(const std::string& cluster, const std::function<bool(const v1::DrillSpec&)>& wanted,
+  absl::Status Recall(const std::string& cluster, const std::function<bool(const v1::DrillSpec&)>& wanted,
                       v1::ListOperationsResponse* response) const;
   // An empty id: the cluster's newest.
-  grpc::Status Get(const std::string& cluster, const std::string& operation_id, v1::OperationReport* report) const;
+  absl::Status Get(const std::string& cluster, const std::string& operation_id, v1::OperationReport* report) const;
   // The same with the traffic second by second.
-  grpc::Status GetWithSeconds(const std::string& cluster, const std::string& operation_id,
+  absl::Status GetWithSeconds(const std::string& cluster, const std::string& operation_id,
                               v1::OperationReport* report) const;
   // The operation of that id as its records tell it; NotFound where there is none on `cluster` (empty: any).
-  grpc::Status Replay(const std::string& cluster, const std::string& operation_id, Operation* operation) const;
-  // The id of each cluster's newest operation.
-  absl::StatusOr<std::map<std::string, std::string>> Newest() const;
-  // The id of each cluster's newest rollout of an archive that began since then, or of what took it back.
-  absl::StatusOr<std::vector<std::string>> NewestRollouts(absl::Time since) const;
+  absl::Status Replay(const std::string& cluster, const std::string& operation_id, Operation* operation) const;
+  // By cluster: the id of its newest operation that began since then and whose order is `wanted`.
+  absl::StatusOr<std::map<std::string, std::string>> Newest(absl::Time since,
+                                                            bool (*wanted)(const v1::DrillSpec&)) const;
   // The clock was set back while drills and rollouts run.
   void OnClockSetBack();
 
@@ -94,12 +90,10 @@ class OperationDesk {
   struct Running;
 
   absl::StatusOr<ClusterClaims::Claim> TakeCluster(const v1::DrillSpec& spec, const std::string& operation_id);
-  grpc::Status Begin(const v1::DrillSpec& spec, const std::string& operation_id, ClusterClaims::Claim claim);
+  absl::Status Begin(const v1::DrillSpec& spec, const std::string& operation_id, ClusterClaims::Claim claim);
   void Tick(const std::string& cluster);
   void Tell(Running* running);
   v1::OperationReport ReportOf(const Running& running) const;
-  // An agent has answered; what no longer runs needs it no more.
-  void OnResult(const std::string& cluster, const std::string& operation_id, const v1::ActionResult& result);
   // nullptr: it does not run.
   Running* FindRunning(const std::string& operation_id) const;
 

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "common/log.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -31,24 +30,23 @@ RecordUse UseOf(const Operation& operation, const std::vector<v1::JournalRecord>
 
 void MoveBack(absl::Duration by, google::protobuf::Timestamp* time) { *time = ToProto(FromProto(*time) - by); }
 
-// A clock that was set back has left records that are later than what came after them, or than now. They are moved back
-// with it, and all before them: an operation compares their times with those of facts.
-std::vector<v1::JournalRecord> InOrder(std::vector<v1::JournalRecord> records, absl::Time now) {
-  absl::Duration back;
+// A clock that was set back has left records that are later than what came after them, or than now. They count as moved
+// back with it, and so do all before them and the deadlines of their acts: an operation compares these times with those
+// of facts.
+absl::Status ApplyInOrder(std::vector<v1::JournalRecord> records, absl::Time now, Operation* operation) {
+  std::vector<absl::Duration> back(records.size() + 1);
   absl::Time next = now;
-  for (auto record = records.rbegin(); record != records.rend(); ++record) {
-    back = std::max(back, FromProto(record->at()) - next);
-    if (back == absl::ZeroDuration()) {
-      next = FromProto(record->at());
-      continue;
-    }
-    MoveBack(back, record->mutable_at());
-    next = FromProto(record->at());
-    if (record->action_issued().action().has_not_after()) {
-      MoveBack(back, record->mutable_action_issued()->mutable_action()->mutable_not_after());
-    }
+  for (std::size_t i = records.size(); i-- > 0;) {
+    back[i] = std::max(back[i + 1], FromProto(records[i].at()) - next);
+    MoveBack(back[i], records[i].mutable_at());
+    next = FromProto(records[i].at());
   }
-  return records;
+  for (std::size_t i = 0; i < records.size(); ++i) {
+    if (const absl::Status applied = Apply(records[i], operation); !applied.ok()) return applied;
+    if (!records[i].action_issued().action().has_not_after()) continue;
+    MoveBack(back[i], operation->actions.back().action.mutable_not_after());
+  }
+  return absl::OkStatus();
 }
 
 }  // namespace
@@ -70,21 +68,21 @@ absl::Status OperationRunner::Begin(v1::JournalRecord operation_began) {
 
 absl::Status OperationRunner::Resume(const std::vector<v1::JournalRecord>& records, const std::string& coordinator_uuid,
                                      uint64_t epoch) {
-  const absl::Status applied = ApplyAll(InOrder(records, clock_.WallNow()));
+  const absl::Status applied = ApplyInOrder(records, clock_.WallNow(), &operation_);
   if (!applied.ok()) return applied;
   if (operation_.end.has_value()) return absl::OkStatus();
   v1::OperationResumed how;
   how.set_coordinator(coordinator_uuid);
   how.set_epoch(epoch);
-  return TakeUp(how, "resumed from the journal");
+  return Note(ResumedRecord(HeadBy(coordinator_uuid, "resumed from the journal"), how));
 }
 
-absl::Status OperationRunner::TakeUp(const v1::OperationResumed& how, const std::string& why) {
-  v1::JournalRecord resumed = RecordOf(operation_, clock_.WallNow());
-  resumed.set_who(absl::StrCat("coordinator ", how.coordinator()));
-  resumed.set_why(why);
-  *resumed.mutable_operation_resumed() = how;
-  std::vector<v1::JournalRecord> batch = {std::move(resumed)};
+RecordHead OperationRunner::HeadBy(const std::string& coordinator_uuid, const std::string& why) const {
+  return {clock_.WallNow(), operation_.id, operation_.cluster, absl::StrCat("coordinator ", coordinator_uuid), why};
+}
+
+absl::Status OperationRunner::Note(v1::JournalRecord record) {
+  std::vector<v1::JournalRecord> batch = {std::move(record)};
   if (!outlet_.MakeDurable(operation_.id, &batch, RecordUse::kUndo)) outlet_.Keep(batch);
   return ApplyAll(batch);
 }
@@ -98,9 +96,7 @@ absl::Status OperationRunner::OnClockSetBack() {
   if (!read.ok()) return read;
   records.insert(records.end(), outlet_.kept().begin(), outlet_.kept().end());
   Operation anew;
-  for (const v1::JournalRecord& record : InOrder(std::move(records), clock_.WallNow())) {
-    if (const absl::Status applied = Apply(record, &anew); !applied.ok()) return applied;
-  }
+  if (absl::Status applied = ApplyInOrder(std::move(records), clock_.WallNow(), &anew); !applied.ok()) return applied;
   operation_ = std::move(anew);
   return absl::OkStatus();
 }
@@ -119,7 +115,7 @@ absl::StatusOr<bool> OperationRunner::AwaitAgents(const ClusterView& view, const
   how.set_coordinator(view.coordinator_uuid);
   how.set_epoch(view.epoch);
   how.set_was_cut_off(true);
-  const absl::Status taken_up = TakeUp(how, "agents are connected again");
+  const absl::Status taken_up = Note(ResumedRecord(HeadBy(view.coordinator_uuid, "agents are connected again"), how));
   if (!taken_up.ok()) return taken_up;
   return false;
 }
@@ -175,16 +171,9 @@ absl::Status OperationRunner::ApplyAll(const std::vector<v1::JournalRecord>& rec
 }
 
 absl::Status OperationRunner::StopForJournal(const ClusterView& view, const absl::Status& failure) {
-  v1::JournalRecord stop = RecordOf(operation_, clock_.WallNow());
-  stop.set_who(absl::StrCat("coordinator ", view.coordinator_uuid));
   const std::string reason =
       absl::StrCat("the journal cannot be written (", std::string(failure.message()), "); free space on its disk");
-  stop.set_why(reason);
-  stop.mutable_stop_requested()->set_cause(v1::StopRequested::CAUSE_ACTION_FAILED);
-  stop.mutable_stop_requested()->set_reason(reason);
-  std::vector<v1::JournalRecord> batch = {std::move(stop)};
-  if (!outlet_.MakeDurable(operation_.id, &batch, RecordUse::kUndo)) outlet_.Keep(batch);
-  return ApplyAll(batch);
+  return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::StopRequested::CAUSE_ACTION_FAILED, reason));
 }
 
 absl::StatusOr<std::vector<std::vector<v1::JournalRecord>>> UnfinishedOperations(const Journal& journal) {

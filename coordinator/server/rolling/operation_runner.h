@@ -14,6 +14,7 @@
 #include "coordinator/fleet/view.h"
 #include "coordinator/hold/reach.h"
 #include "coordinator/journal/journal.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/rolling/decide.h"
 #include "coordinator/rolling/operation.h"
 #include "coordinator/rolling/turn.h"
@@ -53,11 +54,13 @@ class OperationRunner {
   bool ended() const { return operation_.end.has_value() && outlet_.kept().empty(); }
 
  private:
-  absl::Status TakeUp(const v1::OperationResumed& how, const std::string& why);
   // True: nothing is decided while no agent is heard, since each limit would run out unwatched. They begin anew
   // afterwards, when it takes the operation up again.
   absl::StatusOr<bool> AwaitAgents(const ClusterView& view, const OperationInput& input);
   absl::Status ApplyAll(const std::vector<v1::JournalRecord>& records);
+  // For a record of the runner's own. It is applied even if the journal does not take it, and offered again later.
+  absl::Status Note(v1::JournalRecord record);
+  RecordHead HeadBy(const std::string& coordinator_uuid, const std::string& why) const;
   absl::Status StopForJournal(const ClusterView& view, const absl::Status& failure);
 
   Journal& journal_;

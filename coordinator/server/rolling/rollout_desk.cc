@@ -1,6 +1,5 @@
 #include "coordinator/server/rolling/rollout_desk.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -11,7 +10,6 @@
 #include "common/archive/archive_name.h"
 #include "common/configuration/configuration_set.h"
 #include "common/log.h"
-#include "common/proto_time.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
@@ -47,6 +45,32 @@ absl::Status CheckNames(const v1::RolloutSpec& rollout) {
   return absl::OkStatus();
 }
 
+// A rollout has the fields of its first part itself. Calls `change(part)` for it and for each further one, in the order
+// of PartsOf.
+template <typename Change>
+void ForEachPart(v1::RolloutSpec* rollout, Change change) {
+  change(*rollout);
+  for (v1::RolloutPart& part : *rollout->mutable_also()) change(part);
+}
+
+// Digests and sizes, in the order of PartsOf.
+absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& entries, v1::RolloutSpec* rollout) {
+  rollout->clear_cannot_go_back();
+  for (const absl::StatusOr<v1::ArchiveEntry>& entry : entries) {
+    if (!entry.ok()) return entry.status();
+    if (entry->cannot_go_back()) rollout->set_cannot_go_back(true);
+  }
+  auto entry = entries.begin();
+  ForEachPart(rollout, [&entry](auto& part) {
+    part.set_sha256((*entry)->sha256());
+    part.set_size((*entry++)->size());
+  });
+  return absl::OkStatus();
+}
+
+// A rollout of an archive, or what took one back.
+bool ChangesRelease(const v1::DrillSpec& spec) { return ChangesArchive(spec) && !spec.rollout().catches_up(); }
+
 }  // namespace
 
 void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolved resolved) {
@@ -74,29 +98,12 @@ void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolve
     // Nodes fetch a configuration to say what it would change.
     if (!holder.empty()) archives_.Hold(holder, spec.cluster(), contents);
     core_.Post([this, spec = std::move(spec), entries = std::move(entries), resolved = std::move(resolved)]() mutable {
-      absl::Status status = Fill(entries, &spec);
+      absl::Status status = FillContents(entries, spec.mutable_rollout());
       if (status.ok()) status = JudgeOwner(&spec);
       if (status.ok()) status = Place(entries, &spec);
       resolved(status, std::move(spec));
     });
   });
-}
-
-absl::Status RolloutDesk::Fill(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& entries, v1::DrillSpec* spec) {
-  v1::RolloutSpec* const rollout = spec->mutable_rollout();
-  rollout->clear_cannot_go_back();
-  for (std::size_t i = 0; i < entries.size(); ++i) {
-    if (!entries[i].ok()) return entries[i].status();
-    if (entries[i]->cannot_go_back()) rollout->set_cannot_go_back(true);
-    if (i == 0) {
-      rollout->set_sha256(entries[i]->sha256());
-      rollout->set_size(entries[i]->size());
-    } else {
-      rollout->mutable_also(static_cast<int>(i) - 1)->set_sha256(entries[i]->sha256());
-      rollout->mutable_also(static_cast<int>(i) - 1)->set_size(entries[i]->size());
-    }
-  }
-  return absl::OkStatus();
 }
 
 absl::Status RolloutDesk::Place(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& entries,
@@ -142,27 +149,27 @@ absl::Status RolloutDesk::JudgeOwner(v1::DrillSpec* spec) const {
   const ClusterView* const view = registry_.Find(spec->cluster());
   if (view == nullptr || view->description.resources_size() < 2) return absl::OkStatus();
   v1::ListOperationsResponse rollouts;
-  const grpc::Status listed = operations_.Recall(
+  const absl::Status listed = operations_.Recall(
       spec->cluster(),
       [name = spec->rollout().name()](const v1::DrillSpec& other) { return other.rollout().name() == name; },
       &rollouts);
-  if (!listed.ok()) return absl::UnavailableError(listed.error_message());
+  if (!listed.ok()) return absl::UnavailableError(listed.message());
   return ChooseResource(view->description, rollouts, spec);
 }
 
 void RolloutDesk::Plan(v1::DrillSpec spec, v1::PlanRolloutResponse* response, Done finished) {
   const std::string id = NewOperationId("p", clock_.WallNow());
-  const Done done = [this, id, finished = std::move(finished)](const grpc::Status& status) {
+  const Done done = [this, id, finished = std::move(finished)](const absl::Status& status) {
     archives_.Release(id);
     finished(status);
   };
   Resolve(std::move(spec), id, [this, id, response, done](const absl::Status& status, v1::DrillSpec found) {
-    if (!status.ok()) return done(ToGrpc(status));
+    if (!status.ok()) return done(status);
     const ClusterView& view = *registry_.Find(found.cluster());
     operations_.Complete(&found);
-    if (const absl::Status valid = CheckSpec(view.description, found); !valid.ok()) return done(ToGrpc(valid));
+    if (const absl::Status valid = CheckSpec(view.description, found); !valid.ok()) return done(valid);
     absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(found, view);
-    if (!visits.ok()) return done(ToGrpc(visits.status()));
+    if (!visits.ok()) return done(visits.status());
     for (v1::PlannedVisit& visit : *visits) *response->add_visits() = std::move(visit);
     for (std::string& node : NodesHeldBack(found, view)) response->add_held_back(std::move(node));
     response->set_fewer_at_once(FewerAtOnce(found, view));
@@ -170,7 +177,7 @@ void RolloutDesk::Plan(v1::DrillSpec spec, v1::PlanRolloutResponse* response, Do
     *response->mutable_spec() = std::move(found);
     NameReleases(view, response, [this, id, response, done] {
       const auto ask = HasTask(response->spec()) ? AskTaskPlans : AskForChanges;
-      ask(agents_, *registry_.Find(response->spec().cluster()), id, response, [done] { done(grpc::Status::OK); });
+      ask(agents_, *registry_.Find(response->spec().cluster()), id, response, [done] { done(absl::OkStatus()); });
     });
   });
 }
@@ -211,56 +218,56 @@ void RolloutDesk::Start(v1::DrillSpec spec, const std::string& request_id, v1::S
   const std::string holder = absl::StrCat("start of a rollout, request ", request_id);
   Resolve(std::move(spec), holder,
           [this, holder, response, done = std::move(done)](const absl::Status& status, v1::DrillSpec found) {
-            const grpc::Status started =
-                status.ok() ? operations_.Start(std::move(found), response->mutable_operation_id()) : ToGrpc(status);
+            const absl::Status started =
+                status.ok() ? operations_.Start(std::move(found), response->mutable_operation_id()) : status;
             archives_.Release(holder);
             done(started);
           });
 }
 
-grpc::Status RolloutDesk::CheckNewest(const std::string& id, const char* command) const {
+absl::Status RolloutDesk::CheckNewest(const std::string& id, const char* command) const {
   const std::string next = NextPartId(id);
   Operation later;
-  if (!operations_.Replay("", next, &later).ok()) return grpc::Status::OK;
-  return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat("rollout ", id, " continued as ", next, "; use 'jettyfleet rollout ", command, " ", next, "'")};
+  if (!operations_.Replay("", next, &later).ok()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("rollout ", id, " continued as ", next, "; use 'jettyfleet rollout ", command, " ", next, "'"));
 }
 
-grpc::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const std::string& who,
+absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const std::string& who,
                                std::string* operation_id) {
   Operation rollout;
-  if (const grpc::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
+  if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
   absl::StatusOr<v1::DrillSpec> spec = ContinuationOf(rollout);
-  if (!spec.ok()) return ToGrpc(spec.status());
-  if (const grpc::Status newest = CheckNewest(rollout.id, "resume"); !newest.ok()) return newest;
+  if (!spec.ok()) return spec.status();
+  if (const absl::Status newest = CheckNewest(rollout.id, "resume"); !newest.ok()) return newest;
   spec->set_who(who);
   spec->set_why(request.why());
   *operation_id = NextPartId(rollout.id);
   return operations_.StartFollowing(*spec, *operation_id);
 }
 
-grpc::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, const std::string& who,
+absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, const std::string& who,
                                    std::string* operation_id) {
   Operation rollout;
-  if (const grpc::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
-  if (const grpc::Status newest = CheckNewest(rollout.id, "rollback"); !newest.ok()) return newest;
+  if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
+  if (const absl::Status newest = CheckNewest(rollout.id, "rollback"); !newest.ok()) return newest;
   std::vector<Operation> earlier;
   for (std::string id = EarlierPartId(rollout.id); !id.empty(); id = EarlierPartId(id)) {
     earlier.emplace_back();
-    if (const grpc::Status found = operations_.Replay("", id, &earlier.back()); !found.ok()) return found;
+    if (const absl::Status found = operations_.Replay("", id, &earlier.back()); !found.ok()) return found;
   }
   const auto nothing = [](const std::string& why) {
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, why, kNothingToGoBackTo);
+    return WithDetails(absl::FailedPreconditionError(why), kNothingToGoBackTo);
   };
   absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, earlier);
   if (!spec.ok()) {
-    return rollout.end.has_value() ? nothing(std::string(spec.status().message())) : ToGrpc(spec.status());
+    return rollout.end.has_value() ? nothing(std::string(spec.status().message())) : spec.status();
   }
   const auto follows = [&rollout](const v1::DrillSpec& other) {
     return other.rollout().rolls_back() == rollout.id || other.rollout().catches_up();
   };
   v1::ListOperationsResponse known;
-  if (const grpc::Status read = operations_.Recall(rollout.spec.cluster(), follows, &known); !read.ok()) return read;
+  if (const absl::Status read = operations_.Recall(rollout.spec.cluster(), follows, &known); !read.ok()) return read;
   for (const v1::OperationReport& other : known.operations()) {
     if (other.spec().rollout().rolls_back() != rollout.id || other.state() != v1::OPERATION_STATE_PASSED) continue;
     return nothing(
@@ -281,46 +288,40 @@ void RolloutDesk::CatchUp(const std::string& cluster, const HeldBackNode& node,
   spec.set_why(absl::StrCat(node.node, " may not serve: it has ",
                             node.has.empty() ? "no release that is known" : absl::StrCat("release ", node.has)));
   archives_.loop().Post([this, spec = std::move(spec), done = std::move(done)]() mutable {
-    // Where it is no longer kept, the node may have it lying there.
-    if (const absl::StatusOr<v1::ArchiveEntry> entry = archives_.FindContent(spec.rollout().sha256()); entry.ok()) {
-      spec.mutable_rollout()->set_name(entry->name());
-      spec.mutable_rollout()->set_version(entry->version());
-      spec.mutable_rollout()->set_size(entry->size());
-    }
-    for (v1::RolloutPart& part : *spec.mutable_rollout()->mutable_also()) {
+    ForEachPart(spec.mutable_rollout(), [this](auto& part) {
       const absl::StatusOr<v1::ArchiveEntry> entry = archives_.FindContent(part.sha256());
-      if (!entry.ok()) continue;
+      // Where it is no longer kept, the node may have it lying there.
+      if (!entry.ok()) return;
       part.set_name(entry->name());
       part.set_version(entry->version());
       part.set_size(entry->size());
-    }
+    });
     core_.Post([this, spec = std::move(spec), done = std::move(done)] {
       std::string operation_id;
-      const grpc::Status begun = operations_.Start(spec, &operation_id);
-      done(begun.ok() ? absl::OkStatus() : absl::FailedPreconditionError(begun.error_message()));
+      const absl::Status begun = operations_.Start(spec, &operation_id);
+      done(begun.ok() ? absl::OkStatus() : absl::FailedPreconditionError(begun.message()));
     });
   });
 }
 
 absl::Status RolloutDesk::Resume() {
-  const absl::StatusOr<std::vector<std::string>> rollouts =
-      operations_.NewestRollouts(clock_.WallNow() - ClusterView::NewRelease::kNewFor);
+  const auto rollouts = operations_.Newest(clock_.WallNow() - ClusterView::NewRelease::kNewFor, ChangesRelease);
   if (!rollouts.ok()) return rollouts.status();
-  for (const std::string& id : *rollouts) {
+  for (const auto& [cluster, id] : *rollouts) {
     Operation rollout;
-    if (const grpc::Status found = operations_.Replay("", id, &rollout); !found.ok()) {
-      return absl::DataLossError(found.error_message());
+    if (const absl::Status found = operations_.Replay("", id, &rollout); !found.ok()) {
+      return absl::DataLossError(found.message());
     }
     registry_.Expect(rollout.cluster);
     NoteRelease(rollout, &registry_.Find(rollout.cluster)->new_releases);
   }
-  const absl::StatusOr<std::map<std::string, std::string>> newest = operations_.Newest();
+  const auto newest = operations_.Newest(absl::InfinitePast(), [](const v1::DrillSpec&) { return true; });
   if (!newest.ok()) return newest.status();
   for (const auto& [cluster, id] : *newest) {
     if (!operations_.RunningOn(cluster).empty()) continue;
     Operation operation;
-    if (const grpc::Status found = operations_.Replay(cluster, id, &operation); !found.ok()) {
-      return absl::DataLossError(found.error_message());
+    if (const absl::Status found = operations_.Replay(cluster, id, &operation); !found.ok()) {
+      return absl::DataLossError(found.message());
     }
     if (clock_.WallNow() - operation.ended_at <= kRollbackStaysDue) FollowUp(operation);
   }
@@ -348,26 +349,25 @@ void RolloutDesk::NameConfigurations(v1::DrillSpec* back) const {
     }
     return version;
   };
-  if (IsConfigurationTarget(rollout->target())) rollout->set_version(version_at(rollout->target()));
-  for (v1::RolloutPart& part : *rollout->mutable_also()) {
+  ForEachPart(rollout, [&version_at](auto& part) {
     if (IsConfigurationTarget(part.target())) part.set_version(version_at(part.target()));
-  }
+  });
 }
 
 void RolloutDesk::FollowUp(const Operation& ended) {
   if (std::optional<v1::DrillSpec> again = NextTryOf(ended); again.has_value()) {
     again->set_why(absl::StrCat("rollback ", ended.id, " did not complete: ", ended.end->reason()));
-    const grpc::Status begun = operations_.StartFollowing(*again, NextTryId(ended.id));
-    if (!begun.ok()) LogError(absl::StrCat("rollback ", ended.id, " is not retried: ", begun.error_message()));
+    const absl::Status begun = operations_.StartFollowing(*again, NextTryId(ended.id));
+    if (!begun.ok()) LogError(absl::StrCat("rollback ", ended.id, " is not retried: ", begun.message()));
     return;
   }
   if (!WantsRollback(ended)) return;
   v1::DrillSpec spec = *RollbackOf(ended);
   NameConfigurations(&spec);
   spec.set_why(absl::StrCat("rollout ", ended.id, " failed: ", ended.end->reason()));
-  const grpc::Status begun = operations_.StartFollowing(spec, FollowingRollbackId(ended.id));
+  const absl::Status begun = operations_.StartFollowing(spec, FollowingRollbackId(ended.id));
   if (begun.ok()) return;
-  LogError(absl::StrCat("rollout ", ended.id, " is not rolled back: ", begun.error_message(),
+  LogError(absl::StrCat("rollout ", ended.id, " is not rolled back: ", begun.message(),
                         "; run 'jettyfleet rollout rollback ", ended.id, "'"));
 }
 

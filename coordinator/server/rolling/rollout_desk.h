@@ -2,8 +2,6 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ROLLING_ROLLOUT_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ROLLING_ROLLOUT_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <string>
 #include <vector>
@@ -26,7 +24,7 @@ namespace jettyfleet {
 // operations themselves are the OperationDesk's.
 class RolloutDesk {
  public:
-  using Done = std::function<void(grpc::Status)>;
+  using Done = std::function<void(absl::Status)>;
 
   // All borrowed; they outlive it.
   RolloutDesk(CoreLoop& core, Registry& registry, Agents& agents, OperationDesk& operations, ArchiveDesk& archives,
@@ -50,12 +48,12 @@ class RolloutDesk {
 
   // Begins the rollout that goes on with one that paused at a failure. FAILED_PRECONDITION, in one line: it did not pause,
   // went on before, or something changes the cluster now.
-  grpc::Status GoOn(const v1::ResumeOperationRequest& request, const std::string& who, std::string* operation_id);
+  absl::Status GoOn(const v1::ResumeOperationRequest& request, const std::string& who, std::string* operation_id);
 
   // Begins the rollout that takes another one back, with all that it went on with, under `*operation_id` where that is
   // not empty. FAILED_PRECONDITION, in one line: there is nothing to go back to (then the status has kNothingToGoBackTo
   // as its details), or something changes the cluster now.
-  grpc::Status Rollback(const v1::RollbackRolloutRequest& request, const std::string& who, std::string* operation_id);
+  absl::Status Rollback(const v1::RollbackRolloutRequest& request, const std::string& who, std::string* operation_id);
 
   // Begins the operation that brings a node up to date; `done` is called once on the core, when it has begun or not.
   void CatchUp(const std::string& cluster, const HeldBackNode& node, std::function<void(absl::Status)> done);
@@ -72,11 +70,9 @@ class RolloutDesk {
   // Gives a rollback's configurations the version that they go back to; none where nodes had them by themselves.
   void NameConfigurations(v1::DrillSpec* back) const;
   // FAILED_PRECONDITION: rollout `id` went on as another, which `command` is to name instead.
-  grpc::Status CheckNewest(const std::string& id, const char* command) const;
+  absl::Status CheckNewest(const std::string& id, const char* command) const;
   // Where none is named: every node with an instance is to be visited, so the resource that has the most.
   void ChooseForTask(v1::DrillSpec* spec) const;
-  // Digests and sizes, in the order of PartsOf.
-  static absl::Status Fill(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& entries, v1::DrillSpec* spec);
   // Where each is deployed, and that it is of that kind.
   absl::Status Place(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& entries, v1::DrillSpec* spec) const;
   // As ChooseResource, by what the journal has of the cluster's rollouts.

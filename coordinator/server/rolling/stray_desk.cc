@@ -1,7 +1,6 @@
 #include "coordinator/server/rolling/stray_desk.h"
 
 #include <algorithm>
-#include <iterator>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -60,22 +59,6 @@ v1::Action NextFor(const ServerRef& server, const v1::LeaseFact& lease, const Ho
 }
 
 }  // namespace
-
-void StrayDesk::OnChanged(const std::string& cluster) {
-  if (!coming_.insert(cluster).second) return;
-  core_.Post([this, cluster] {
-    coming_.erase(cluster);
-    Step(cluster);
-  });
-}
-
-void StrayDesk::LookAgain(const std::string& cluster) {
-  if (!waiting_.insert(cluster).second) return;
-  core_.PostAfter(kStraysAgain, [this, cluster] {
-    waiting_.erase(cluster);
-    OnChanged(cluster);
-  });
-}
 
 absl::Status StrayDesk::Open() {
   auto known = notes_.All(kOutByHand);
@@ -147,10 +130,9 @@ void StrayDesk::Step(const std::string& cluster) {
   if (view != nullptr) RememberOutByHand(*view);
   const HostView* const dc = view == nullptr ? nullptr : DcView(*view);
   if (dc == nullptr || !dc->report.cib().error().empty()) return;
-  for (auto removal = removals_.begin(); removal != removals_.end();) {
-    const bool over = removal->first.first == cluster && FindCibEntry(*dc, removal->first.second) == nullptr;
-    removal = over ? removals_.erase(removal) : std::next(removal);
-  }
+  std::erase_if(removals_, [&](const auto& removal) {
+    return removal.first.first == cluster && FindCibEntry(*dc, removal.first.second) == nullptr;
+  });
   const std::string running = claims_.HolderOf(cluster);
   // What follows may change the view.
   const std::vector<v1::CibEntryFact> ours(dc->report.cib().ours().begin(), dc->report.cib().ours().end());
@@ -164,7 +146,7 @@ void StrayDesk::Step(const std::string& cluster) {
     Pursue(entry, operation, ended, *view);
     again = true;
   }
-  if (again) LookAgain(cluster);
+  if (again) later_.Post(cluster, kStraysAgain);
 }
 
 void StrayDesk::Pursue(const v1::CibEntryFact& entry, const std::string& operation, absl::Time ended,

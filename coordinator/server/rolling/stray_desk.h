@@ -5,7 +5,6 @@
 
 #include <functional>
 #include <map>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -51,7 +50,7 @@ class StrayDesk {
                   Returned returned);
 
   // The cluster's view has changed. Decides nothing before it returns.
-  void OnChanged(const std::string& cluster);
+  void OnChanged(const std::string& cluster) { steps_.Post(cluster); }
 
  private:
   struct Removal {
@@ -60,7 +59,6 @@ class StrayDesk {
   };
   using EntryKey = std::pair<std::string, std::string>;  // cluster and entry
 
-  void LookAgain(const std::string& cluster);
   void Step(const std::string& cluster);
   // Servers that an ended operation has left out of rotation, because a task still ran on their node: they stay so
   // until it is over and the instance is back.
@@ -84,8 +82,8 @@ class StrayDesk {
   EventLog& events_;
   const Clock& clock_;
   Follower follower_ = [](const std::string&, const std::string&, const v1::MaintenanceFact&) {};
-  std::set<std::string> coming_;   // clusters whose Step is posted
-  std::set<std::string> waiting_;  // clusters that are looked at again after a while, changed or not
+  PostOnce steps_{core_, std::bind_front(&StrayDesk::Step, this)};
+  PostOnce later_{core_, std::bind_front(&StrayDesk::OnChanged, this)};  // after a while, changed or not
   std::map<EntryKey, Removal> removals_;
   std::map<std::string, std::string> out_by_hand_;  // by "CLUSTER/NODE": what the node's host said last, serialized
   std::map<EntryKey, absl::Time> told_;             // by cluster and lease: when its load balancer was told last

@@ -7,7 +7,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/configuration/configuration_set.h"
-#include "common/proto_time.h"
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/timing.h"
@@ -22,6 +21,10 @@ constexpr absl::Duration kComparisonTime = absl::Minutes(2);
 constexpr char kNotTried[] = "not tried: needs an operator";
 
 bool MayAsk(const v1::PlanRolloutResponse& plan) { return absl::StartsWith(plan.spec().who(), "operator "); }
+
+std::string ErrorOf(const v1::ActionResult& result) {
+  return result.message().empty() ? "its agent did not answer" : result.message();
+}
 
 }  // namespace
 
@@ -39,18 +42,12 @@ void AskTaskPlans(Agents& agents, const ClusterView& view, const std::string& id
     action.mutable_plan_task()->set_task(response->spec().rollout().task().name());
     action.mutable_plan_task()->set_reboot(response->spec().rollout().task().reboot());
     action.mutable_plan_task()->set_cluster(view.cluster);
-    action.set_id(absl::StrCat(id, "/", visit->node(), "/plan"));
-    action.set_operation_id(id);
-    action.set_epoch(view.epoch);
-    *action.mutable_timeout() = ToProto(kTaskPlanTimeout - absl::Seconds(1));
+    const auto answered = [visit, all](const v1::ActionResult& result) {
+      if (!result.has_task_plan()) return visit->set_task_error(ErrorOf(result));
+      *visit->mutable_task() = result.task_plan();
+    };
     const bool asked =
-        agents.Ask(view.cluster, visit->node(), action, kTaskPlanTimeout, [visit, all](const v1::ActionResult& result) {
-          if (result.has_task_plan()) {
-            *visit->mutable_task() = result.task_plan();
-          } else {
-            visit->set_task_error(result.message().empty() ? "its agent did not answer" : result.message());
-          }
-        });
+        agents.Look(view, visit->node(), id, visit->node() + "/plan", action, kTaskPlanTimeout, answered);
     if (!asked) visit->set_task_error("its agent is not connected");
   }
 }
@@ -74,18 +71,12 @@ void AskForChanges(Agents& agents, const ClusterView& view, const std::string& i
       v1::Action action;
       *action.mutable_stage_archive() = StagingOf(view, response->spec(), visit->node(), part);
       action.mutable_stage_archive()->set_only_compare(true);
-      action.set_id(absl::StrCat(id, "/", visit->node(), "/compare-", number));
-      action.set_operation_id(id);
-      action.set_epoch(view.epoch);
-      *action.mutable_timeout() = ToProto(kComparisonTime - absl::Seconds(1));
-      const bool asked = agents.Ask(
-          view.cluster, visit->node(), action, kComparisonTime, [visit, all](const v1::ActionResult& result) {
-            if (result.outcome() == v1::ActionResult::OUTCOME_DONE) {
-              visit->mutable_changes()->MergeFrom(result.archive().changes());
-            } else {
-              visit->set_changes_error(result.message().empty() ? "its agent did not answer" : result.message());
-            }
-          });
+      const auto answered = [visit, all](const v1::ActionResult& result) {
+        if (result.outcome() != v1::ActionResult::OUTCOME_DONE) return visit->set_changes_error(ErrorOf(result));
+        visit->mutable_changes()->MergeFrom(result.archive().changes());
+      };
+      const std::string name = absl::StrCat(visit->node(), "/compare-", number);
+      const bool asked = agents.Look(view, visit->node(), id, name, action, kComparisonTime, answered);
       if (!asked) visit->set_changes_error("its agent is not connected");
     }
   }

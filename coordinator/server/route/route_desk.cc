@@ -1,17 +1,15 @@
 #include "coordinator/server/route/route_desk.h"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "common/log.h"
 #include "common/proto_time.h"
 #include "coordinator/change/route_runs.h"
 #include "coordinator/change/shift_run.h"
 #include "coordinator/claim/cluster_claims.h"
+#include "coordinator/journal/records.h"
 #include "coordinator/route/show.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -38,10 +36,10 @@ absl::StatusOr<absl::Duration> ReadDuration(bool given, const google::protobuf::
 }  // namespace
 
 void RouteDesk::Show(const std::string& cluster, v1::RouteShowResponse* response,
-                     std::function<void(grpc::Status)> done) {
+                     std::function<void(absl::Status)> done) {
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) {
     *response = ShowRoute(*registry_.Find(cluster), since, clock_.WallNow());
-    done(grpc::Status::OK);
+    done(absl::OkStatus());
   });
 }
 
@@ -52,22 +50,22 @@ void RouteDesk::Apply(const v1::RouteApplyRequest& request, const Caller& caller
 void RouteDesk::Drain(const v1::RouteDrainRequest& request, const Caller& caller) {
   const absl::StatusOr<absl::Duration> lease =
       ReadDuration(request.has_lease(), request.lease(), kUsualLease, kShortestLease, kLongestLease, "lease");
-  if (!lease.ok()) return caller.stream->Close(ToGrpc(lease.status()));
+  if (!lease.ok()) return caller.stream->Close(lease.status());
   // A part of the lease is for telling everybody, and for being out of service at last.
   const absl::Duration most = *lease / 2;
-  const auto refuse = [&caller](const absl::Status& status, const char* what_most_is) {
-    caller.stream->Close(ToGrpc(absl::InvalidArgumentError(absl::StrCat(status.message(), ", ", what_most_is))));
+  const auto refuse = [&caller](const absl::Status& status) {
+    caller.stream->Close(absl::InvalidArgumentError(absl::StrCat(status.message(), ", half of the lease")));
   };
   const absl::Duration none = absl::ZeroDuration();
   const absl::StatusOr<absl::Duration> least = ReadDuration(request.has_min(), request.min(), none, none, most, "min");
-  if (!least.ok()) return refuse(least.status(), "half of the lease");
+  if (!least.ok()) return refuse(least.status());
   const absl::StatusOr<absl::Duration> idle =
       ReadDuration(request.has_idle(), request.idle(), none, none, most, "idle");
-  if (!idle.ok()) return refuse(idle.status(), "half of the lease");
+  if (!idle.ok()) return refuse(idle.status());
   const absl::Duration usual = std::min(std::max({kUsualDeadline, *least, 2 * *idle}), most);
   const absl::StatusOr<absl::Duration> deadline =
       ReadDuration(request.has_deadline(), request.deadline(), usual, std::max(*least, *idle), most, "deadline");
-  if (!deadline.ok()) return refuse(deadline.status(), "half of the lease");
+  if (!deadline.ok()) return refuse(deadline.status());
   const DrainOrder order{request.node(), *lease, *deadline, {*least, *idle}};
   Begin("drain", {request.node()}, caller, std::make_unique<DrainRun>(order));
 }
@@ -79,9 +77,9 @@ void RouteDesk::Restore(const v1::RouteRestoreRequest& request, const Caller& ca
 void RouteDesk::Shift(const v1::RouteShiftRequest& request, const Caller& caller) {
   const absl::StatusOr<absl::Duration> hold =
       ReadDuration(request.has_hold(), request.hold(), kUsualHold, absl::Seconds(1), absl::Hours(1), "hold");
-  if (!hold.ok()) return caller.stream->Close(ToGrpc(hold.status()));
+  if (!hold.ok()) return caller.stream->Close(hold.status());
   if (request.nodes_size() > kMostNodes || request.steps_size() > kMostNodes) {
-    return caller.stream->Close({grpc::StatusCode::INVALID_ARGUMENT, "too many nodes or steps"});
+    return caller.stream->Close(absl::InvalidArgumentError("too many nodes or steps"));
   }
   ShiftOrder order{{request.nodes().begin(), request.nodes().end()},
                    {request.steps().begin(), request.steps().end()},
@@ -96,26 +94,24 @@ void RouteDesk::Begin(const std::string& what, const std::vector<std::string>& n
   const std::string& cluster = caller.cluster;
   for (const std::string& node : nodes) {
     if (node.empty() || node.size() > kLongestNode) {
-      return caller.stream->Close({grpc::StatusCode::INVALID_ARGUMENT, "name a node of the cluster"});
+      return caller.stream->Close(absl::InvalidArgumentError("name a node of the cluster"));
     }
   }
   if (registry_.Find(cluster)->description.load_balancers().empty()) {
-    return caller.stream->Close(
-        {grpc::StatusCode::FAILED_PRECONDITION,
-         absl::StrCat("the description of ", cluster, " has no load_balancers; add them and run 'jettyfleet apply'")});
+    return caller.stream->Close(absl::FailedPreconditionError(
+        absl::StrCat("the description of ", cluster, " has no load_balancers; add them and run 'jettyfleet apply'")));
   }
   const absl::Time now = clock_.WallNow();
   ChangeDesk::Order order;
   order.book = {NewOperationId("rt", now), cluster, caller.who, caller.why};
   order.run = std::move(run);
-  order.began.push_back(RecordOf(order.book, now));
-  order.began[0].mutable_route_began()->set_what(what);
-  for (const std::string& node : nodes) order.began[0].mutable_route_began()->add_nodes(node);
+  order.began = {RouteBeganRecord(HeadOf(order.book, now), what, nodes)};
+  order.end_record = RouteEndedRecord;
   order.looks_first = true;
   order.say = [stream = caller.stream](const v1::RouteProgress& line) { stream->Write(line); };
-  order.ended = [stream = caller.stream](const absl::Status& status) { stream->Close(ToGrpc(status)); };
+  order.ended = [stream = caller.stream](const absl::Status& status) { stream->Close(status); };
   const absl::Status begun = changes_.Begin(std::move(order));
-  if (!begun.ok()) caller.stream->Close(ToGrpc(begun));
+  if (!begun.ok()) caller.stream->Close(begun);
 }
 
 }  // namespace jettyfleet

@@ -2,13 +2,12 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ROUTE_ROUTE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ROUTE_ROUTE_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "common/clock.h"
 #include "coordinator/change/change.h"
 #include "coordinator/fleet/registry.h"
@@ -39,7 +38,7 @@ class RouteDesk {
       : changes_(changes), registry_(registry), look_(look), clock_(clock) {}
 
   // `cluster` is known. Has every host look again first.
-  void Show(const std::string& cluster, v1::RouteShowResponse* response, std::function<void(grpc::Status)> done);
+  void Show(const std::string& cluster, v1::RouteShowResponse* response, std::function<void(absl::Status)> done);
 
   // Refused (FAILED_PRECONDITION) while another operation holds the cluster.
   void Apply(const v1::RouteApplyRequest& request, const Caller& caller);

@@ -1,7 +1,6 @@
 #include "coordinator/server/schedule/schedule_desk.h"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -40,9 +39,9 @@ absl::Status ScheduleDesk::Open(const std::function<std::vector<OperationNews>()
     }
     clusters_.emplace(name, Cluster{Scheduler(name, std::move(memory))});
   }
-  const auto paused = notes_.All(kPause);
+  const auto paused = notes_.Get(kPause);
   if (!paused.ok()) return paused.status();
-  if (!paused->empty() && !pause_.emplace().ParseFromString(paused->begin()->second)) {
+  if (paused->has_value() && !pause_.emplace().ParseFromString(**paused)) {
     return absl::DataLossError("the stored pause of all schedules cannot be read");
   }
   if (!notes->empty()) return absl::OkStatus();
@@ -86,8 +85,8 @@ void ScheduleDesk::Step(const std::string& name, Cluster* cluster) {
   const std::optional<v1::DrillSpec> spec = cluster->scheduler.Step(timetable_, Around(name), clock_.WallNow());
   if (spec.has_value()) {
     std::string id;
-    const grpc::Status started = hands_.start(*spec, &id);
-    if (!started.ok()) cluster->scheduler.Refused(spec->schedule(), started.error_message(), clock_.WallNow());
+    const absl::Status started = hands_.start(*spec, &id);
+    if (!started.ok()) cluster->scheduler.Refused(spec->schedule(), std::string(started.message()), clock_.WallNow());
   }
   Keep(name, cluster);
 }
@@ -266,19 +265,19 @@ void ScheduleDesk::Openings(const std::string& name, const std::string& schedule
   response->mutable_openings()->DeleteSubrange(kMostOpenings, response->earlier());
 }
 
-grpc::Status ScheduleDesk::Pause(const v1::PauseSchedulesRequest& request, const std::string& who) {
+absl::Status ScheduleDesk::Pause(const v1::PauseSchedulesRequest& request, const std::string& who) {
   v1::SchedulePause pause;
   pause.set_by(who);
   pause.set_why(request.why());
   if (request.has_until()) *pause.mutable_until() = request.until();
   if (request.has_until() && FromProto(request.until()) <= clock_.WallNow()) {
-    return {grpc::StatusCode::INVALID_ARGUMENT, "--until is in the past; give a later time"};
+    return absl::InvalidArgumentError("--until is in the past; give a later time");
   }
   const std::string by = absl::StrCat(" paused by ", who, ": ", request.why());
   if (request.cluster().empty()) {
     pause_ = pause;
     hands_.note("", absl::StrCat("all schedules are", by));
-    return ToGrpc(notes_.Put(kPause, pause.SerializeAsString()));
+    return notes_.Put(kPause, pause.SerializeAsString());
   }
   Cluster& cluster = Know(request.cluster());
   const absl::Status paused = cluster.scheduler.Pause(request.schedule(), pause);
@@ -289,10 +288,10 @@ grpc::Status ScheduleDesk::Pause(const v1::PauseSchedulesRequest& request, const
                                                         : absl::StrCat("schedule ", request.schedule(), " is"),
                              by));
   }
-  return ToGrpc(paused);
+  return paused;
 }
 
-grpc::Status ScheduleDesk::Resume(const v1::ResumeSchedulesRequest& request, const std::string& who,
+absl::Status ScheduleDesk::Resume(const v1::ResumeSchedulesRequest& request, const std::string& who,
                                   v1::ResumeSchedulesResponse* response) {
   const std::string by = absl::StrCat(who, request.why().empty() ? "" : ": ", request.why());
   if (request.cluster().empty()) {
@@ -301,26 +300,26 @@ grpc::Status ScheduleDesk::Resume(const v1::ResumeSchedulesRequest& request, con
       hands_.note("", absl::StrCat("all schedules are resumed by ", by));
     }
     pause_.reset();
-    return ToGrpc(notes_.Remove(kPause));
+    return notes_.Remove(kPause);
   }
   Cluster& cluster = Know(request.cluster());
   const auto resumed = cluster.scheduler.Resume(request.schedule());
   Keep(request.cluster(), &cluster);
-  if (!resumed.ok()) return ToGrpc(resumed.status());
+  if (!resumed.ok()) return resumed.status();
   for (const std::string& schedule : *resumed) {
     response->add_resumed(absl::StrCat(request.cluster(), "/", schedule));
     hands_.note(request.cluster(), absl::StrCat("schedule ", schedule, " is resumed by ", by));
   }
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status ScheduleDesk::RunNow(const v1::RunScheduleRequest& request, const std::string& who,
+absl::Status ScheduleDesk::RunNow(const v1::RunScheduleRequest& request, const std::string& who,
                                   std::string* operation_id) {
   Cluster& cluster = Know(request.cluster());
   const std::string by = request.why().empty() ? who : absl::StrCat(who, ": ", request.why());
   const auto spec = cluster.scheduler.RunNow(request.schedule(), by, Around(request.cluster()), clock_.WallNow());
-  if (!spec.ok()) return ToGrpc(spec.status());
-  const grpc::Status started = hands_.start(*spec, operation_id);
+  if (!spec.ok()) return spec.status();
+  const absl::Status started = hands_.start(*spec, operation_id);
   if (!started.ok()) cluster.scheduler.ForgetRun(spec->schedule());
   Keep(request.cluster(), &cluster);
   return started;

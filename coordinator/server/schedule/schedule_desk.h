@@ -2,8 +2,6 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_SCHEDULE_SCHEDULE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_SCHEDULE_SCHEDULE_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <map>
 #include <optional>
@@ -28,7 +26,7 @@ class ScheduleDesk {
   struct Hands {
     // AskCalendar: blocks, and is called on the thread beside the core's.
     std::function<absl::StatusOr<std::vector<OpeningTime>>(const std::string& opens, absl::Time after)> calendar;
-    std::function<grpc::Status(const v1::DrillSpec& spec, std::string* operation_id)> start;
+    std::function<absl::Status(const v1::DrillSpec& spec, std::string* operation_id)> start;
     // The operation that holds the cluster; empty: none does.
     std::function<std::string(const std::string& cluster)> holder;
     // Somebody has changed when drills begin; a journal's event. An empty cluster stands for all.
@@ -68,10 +66,10 @@ class ScheduleDesk {
   // An empty cluster stands for all; for Pause and Resume for the coordinator as a whole.
   void List(const v1::ListSchedulesRequest& request, v1::ListSchedulesResponse* response);
   void Openings(const std::string& cluster, const std::string& schedule, v1::ListOpeningsResponse* response) const;
-  grpc::Status Pause(const v1::PauseSchedulesRequest& request, const std::string& who);
-  grpc::Status Resume(const v1::ResumeSchedulesRequest& request, const std::string& who,
+  absl::Status Pause(const v1::PauseSchedulesRequest& request, const std::string& who);
+  absl::Status Resume(const v1::ResumeSchedulesRequest& request, const std::string& who,
                       v1::ResumeSchedulesResponse* response);
-  grpc::Status RunNow(const v1::RunScheduleRequest& request, const std::string& who, std::string* operation_id);
+  absl::Status RunNow(const v1::RunScheduleRequest& request, const std::string& who, std::string* operation_id);
 
  private:
   struct Cluster {

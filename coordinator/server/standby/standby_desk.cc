@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstring>
-#include <iterator>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -28,12 +27,11 @@ std::string WhyNot(const v1::StandbyHost& standby) {
 
 absl::Status StandbyDesk::Open() {
   ready_at_ = clock_.WallNow();
-  const auto stored = notes_.All("takeover");
+  const auto stored = notes_.Get("takeover");
   if (!stored.ok()) return stored.status();
-  const auto found = stored->find("");
-  if (found == stored->end()) return absl::OkStatus();
-  if (!takeover_.ParseFromString(found->second))
+  if (!takeover_.ParseFromString(stored->value_or(""))) {
     return absl::DataLossError("journal: its last takeover cannot be read");
+  }
   if (!under_way() || takeover_.from() == own_.host) return absl::OkStatus();
   takeover_.set_to(own_.host);
   *takeover_.mutable_ended_at() = ToProto(ready_at_);

@@ -89,6 +89,13 @@ void WaveDesk::Tick() {
   core_.PostAfter(kTick, [this] { Tick(); });
 }
 
+void WaveDesk::StepSoon(const std::string& id) {
+  core_.Post([this, id] {
+    const auto found = running_.find(id);
+    if (found != running_.end()) Step(&found->second);
+  });
+}
+
 void WaveDesk::Step(FleetRun* run) {
   const auto look = [this, run](const std::string& cluster) {
     const ClusterView* const view = registry_.Find(cluster);
@@ -107,20 +114,20 @@ void WaveDesk::Step(FleetRun* run) {
   // A coordinator that dies now must not begin them twice.
   const absl::Status kept = parts.empty() ? absl::OkStatus() : store_.Keep(run);
   for (const v1::FleetPart& part : parts) {
-    const grpc::Status begun = kept.ok() ? BeginPart(run->operation(), part) : ToGrpc(kept);
+    const absl::Status begun = kept.ok() ? BeginPart(run->operation(), part) : kept;
     if (begun.ok()) continue;
     const bool is_held = !part.rolls_back().empty() && !hands_.holder(part.cluster()).empty();
-    const bool again = begun.error_code() == grpc::StatusCode::RESOURCE_EXHAUSTED || is_held;
-    if (!part.rolls_back().empty() && begun.error_details() == kNothingToGoBackTo) {
-      run->NothingToDo(part.cluster(), begun.error_message());
+    const bool again = absl::IsResourceExhausted(begun) || is_held;
+    if (!part.rolls_back().empty() && DetailsOf(begun) == kNothingToGoBackTo) {
+      run->NothingToDo(part.cluster(), std::string(begun.message()));
     } else {
-      run->NotBegun(part.cluster(), begun.error_message(), again, clock_.WallNow());
+      run->NotBegun(part.cluster(), std::string(begun.message()), again, clock_.WallNow());
     }
   }
   Keep(run);
 }
 
-grpc::Status WaveDesk::BeginPart(const v1::FleetOperation& operation, const v1::FleetPart& part) {
+absl::Status WaveDesk::BeginPart(const v1::FleetOperation& operation, const v1::FleetPart& part) {
   v1::DrillSpec spec = operation.spec().operation();
   if (!part.rolls_back().empty()) {
     std::string newest = part.rolls_back();
@@ -129,7 +136,7 @@ grpc::Status WaveDesk::BeginPart(const v1::FleetOperation& operation, const v1::
       newest = next;
       known = hands_.find(NextPartId(newest)).status();
     }
-    if (!absl::IsNotFound(known)) return ToGrpc(known);
+    if (!absl::IsNotFound(known)) return known;
     v1::RollbackRolloutRequest request;
     request.set_operation_id(newest);
     request.set_why(spec.why());
@@ -166,8 +173,8 @@ void WaveDesk::Finish(const v1::FleetOperation& ended) {
 void WaveDesk::TakeBack(const v1::FleetOperation& ended) {
   const v1::FleetOperation back = TakingBack(ended, ended.id() + kBack, clock_.WallNow());
   if (back.parts().empty()) return;
-  if (const grpc::Status begun = Begin(back); !begun.ok()) {
-    LogError(absl::StrCat("rollout ", ended.id(), " is not rolled back: ", begun.error_message(),
+  if (const absl::Status begun = Begin(back); !begun.ok()) {
+    LogError(absl::StrCat("rollout ", ended.id(), " is not rolled back: ", begun.message(),
                           "; run 'jettyfleet rollout rollback ", ended.id(), "'"));
   }
 }
@@ -183,11 +190,7 @@ void WaveDesk::OnOperation(const OperationNews& news) {
   for (auto& [id, run] : running_) {
     if (!run.Ended(news.id, news.state, news.reason)) continue;
     // Its cluster is let go of only after this.
-    core_.Post([this, id = id] {
-      const auto found = running_.find(id);
-      if (found != running_.end()) Step(&found->second);
-    });
-    return;
+    return StepSoon(id);
   }
 }
 
@@ -228,115 +231,107 @@ absl::StatusOr<v1::FleetOperation> WaveDesk::Arrange(const v1::FleetSpec& spec,
   return NewFleetOperation("", spec, *split, clock_.WallNow());
 }
 
+void WaveDesk::Resolve(v1::FleetSpec spec, const std::string& holder, Done failed,
+                       std::function<void(const v1::FleetSpec&)> then) {
+  if (!spec.operation().has_rollout()) return then(spec);
+  hands_.resolve(spec.operation(), holder, [=](const absl::Status& status, v1::DrillSpec found) mutable {
+    if (!status.ok()) return failed(status);
+    *spec.mutable_operation() = std::move(found);
+    then(spec);
+  });
+}
+
 void WaveDesk::Plan(const v1::FleetSpec& spec, v1::PlanFleetResponse* response, Done done) {
-  const auto arrange = [this, response, done](v1::FleetSpec complete) {
+  Resolve(spec, "", done, [this, response, done](const v1::FleetSpec& complete) {
     std::vector<std::string> left_out;
     absl::StatusOr<v1::FleetOperation> operation = Arrange(complete, &left_out);
-    if (!operation.ok()) return done(ToGrpc(operation.status()));
+    if (!operation.ok()) return done(operation.status());
     *response->mutable_operation() = *std::move(operation);
     response->mutable_left_out()->Assign(left_out.begin(), left_out.end());
-    done(grpc::Status::OK);
-  };
-  if (!spec.operation().has_rollout()) return arrange(spec);
-  hands_.resolve(spec.operation(), "", [spec, done, arrange](const absl::Status& status, v1::DrillSpec found) {
-    if (!status.ok()) return done(ToGrpc(status));
-    v1::FleetSpec complete = spec;
-    *complete.mutable_operation() = std::move(found);
-    arrange(std::move(complete));
+    done(absl::OkStatus());
   });
 }
 
 void WaveDesk::Start(const v1::FleetSpec& spec, std::string* id, Done done) {
   const bool rollout = spec.operation().has_rollout();
   const std::string new_id = NewOperationId(rollout ? "fr" : "fd", clock_.WallNow());
-  const auto begin = [this, id, new_id, done](const v1::FleetSpec& complete) {
+  Resolve(spec, new_id, done, [this, id, new_id, done](const v1::FleetSpec& complete) {
     std::vector<std::string> left_out;
     absl::StatusOr<v1::FleetOperation> operation = Arrange(complete, &left_out);
     if (operation.ok()) operation->set_id(new_id);
-    const grpc::Status begun = operation.ok() ? Begin(*operation) : ToGrpc(operation.status());
+    const absl::Status begun = operation.ok() ? Begin(*operation) : operation.status();
     if (begun.ok()) {
       *id = new_id;
     } else {
       hands_.let_go(new_id);
     }
     done(begun);
-  };
-  if (!rollout) return begin(spec);
-  hands_.resolve(spec.operation(), new_id, [spec, done, begin](const absl::Status& status, v1::DrillSpec found) {
-    if (!status.ok()) return done(ToGrpc(status));
-    v1::FleetSpec complete = spec;
-    *complete.mutable_operation() = std::move(found);
-    begin(complete);
   });
 }
 
-grpc::Status WaveDesk::Begin(const v1::FleetOperation& operation) {
-  if (const absl::Status stored = store_.Begin(operation); !stored.ok()) return ToGrpc(stored);
+absl::Status WaveDesk::Begin(const v1::FleetOperation& operation) {
+  if (const absl::Status stored = store_.Begin(operation); !stored.ok()) return stored;
   const v1::DrillSpec& spec = operation.spec().operation();
   hands_.note(absl::StrCat(Noun(operation), " ", operation.id(), " through the fleet begins, by ", spec.who(),
                            spec.why().empty() ? "" : ": ", spec.why(), " (", operation.parts_size(), " clusters, ",
                            operation.waves(), " waves)"));
   hands_.tell(operation);
   running_.emplace(operation.id(), FleetRun(operation));
-  core_.Post([this, id = operation.id()] {
-    const auto found = running_.find(id);
-    if (found != running_.end()) Step(&found->second);
-  });
-  return grpc::Status::OK;
+  StepSoon(operation.id());
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::List(v1::ListFleetResponse* response) const {
+absl::Status WaveDesk::List(v1::ListFleetResponse* response) const {
   absl::StatusOr<std::vector<v1::FleetOperation>> heads = store_.Heads();
-  if (!heads.ok()) return ToGrpc(heads.status());
+  if (!heads.ok()) return heads.status();
   for (v1::FleetOperation& head : *heads) *response->add_operations() = std::move(head);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::Get(const std::string& id, v1::FleetOperation* operation) const {
+absl::Status WaveDesk::Get(const std::string& id, v1::FleetOperation* operation) const {
   const auto running = running_.find(id);
   if (running != running_.end()) {
     *operation = running->second.operation();
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
   absl::StatusOr<v1::FleetOperation> found = store_.Find(id);
-  if (!found.ok()) return ToGrpc(found.status());
+  if (!found.ok()) return found.status();
   *operation = *std::move(found);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::FindRunning(const std::string& id, FleetRun** run) {
+absl::Status WaveDesk::FindRunning(const std::string& id, FleetRun** run) {
   const auto found = running_.find(id);
   if (found != running_.end()) {
     *run = &found->second;
-    return grpc::Status::OK;
+    return absl::OkStatus();
   }
   const absl::StatusOr<v1::FleetOperation> known = store_.Find(id);
-  if (!known.ok()) return ToGrpc(known.status());
-  return {grpc::StatusCode::FAILED_PRECONDITION,
-          absl::StrCat(id, " has ended; see 'jettyfleet rollout show ", id, "'")};
+  if (!known.ok()) return known.status();
+  return absl::FailedPreconditionError(absl::StrCat(id, " has ended; see 'jettyfleet rollout show ", id, "'"));
 }
 
-grpc::Status WaveDesk::Pause(const std::string& id, const std::string& who, const std::string& why) {
+absl::Status WaveDesk::Pause(const std::string& id, const std::string& who, const std::string& why) {
   FleetRun* run = nullptr;
-  if (const grpc::Status found = FindRunning(id, &run); !found.ok()) return found;
+  if (const absl::Status found = FindRunning(id, &run); !found.ok()) return found;
   run->Pause(why.empty() ? who : absl::StrCat(who, ": ", why));
-  for (const std::string& operation : run->Running()) hands_.pause(operation, true, who, why);
+  for (const std::string& operation : run->Running()) hands_.pause(operation, true, who, why).IgnoreError();
   Keep(run);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::Resume(const std::string& id, const std::string& who, const std::string& why) {
+absl::Status WaveDesk::Resume(const std::string& id, const std::string& who, const std::string& why) {
   FleetRun* run = nullptr;
-  if (const grpc::Status found = FindRunning(id, &run); !found.ok()) return found;
+  if (const absl::Status found = FindRunning(id, &run); !found.ok()) return found;
   run->Resume();
-  for (const std::string& operation : run->Running()) hands_.pause(operation, false, who, why);
+  for (const std::string& operation : run->Running()) hands_.pause(operation, false, who, why).IgnoreError();
   Step(run);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::Abort(const std::string& id, const std::string& by) {
+absl::Status WaveDesk::Abort(const std::string& id, const std::string& by) {
   FleetRun* run = nullptr;
-  if (const grpc::Status found = FindRunning(id, &run); !found.ok()) return found;
+  if (const absl::Status found = FindRunning(id, &run); !found.ok()) return found;
   run->Abort(by);
   for (const std::string& operation : run->Running()) {
     // One that has just ended needs none.
@@ -344,15 +339,13 @@ grpc::Status WaveDesk::Abort(const std::string& id, const std::string& by) {
     if (!told.ok() && !absl::IsNotFound(told)) LogWarning(absl::StrCat(id, ": ", told.message()));
   }
   Step(run);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
-grpc::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const std::string& who, std::string* back) {
+absl::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const std::string& who, std::string* back) {
   v1::FleetOperation rollout;
-  if (const grpc::Status found = Get(request.operation_id(), &rollout); !found.ok()) return found;
-  const auto refused = [](auto... words) {
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, absl::StrCat(words...));
-  };
+  if (const absl::Status found = Get(request.operation_id(), &rollout); !found.ok()) return found;
+  const auto refused = [](auto... words) { return absl::FailedPreconditionError(absl::StrCat(words...)); };
   if (!rollout.spec().operation().has_rollout())
     return refused(rollout.id(), " is a drill, so there is nothing to roll back");
   if (!rollout.spec().rolls_back().empty()) {
@@ -369,7 +362,7 @@ grpc::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const s
   }
   operation.mutable_spec()->mutable_operation()->set_who(who);
   operation.mutable_spec()->mutable_operation()->set_why(request.why());
-  const grpc::Status begun = Begin(operation);
+  const absl::Status begun = Begin(operation);
   if (begun.ok()) *back = operation.id();
   return begun;
 }

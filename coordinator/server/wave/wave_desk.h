@@ -3,8 +3,6 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_WAVE_WAVE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_WAVE_WAVE_DESK_H_
 
-#include <grpcpp/support/status.h>
-
 #include <functional>
 #include <map>
 #include <string>
@@ -28,7 +26,7 @@ namespace jettyfleet {
 // Core thread only; owned by the Coordinator.
 class WaveDesk {
  public:
-  using Done = std::function<void(grpc::Status)>;
+  using Done = std::function<void(absl::Status)>;
   struct Hands {
     // Fills in which content a rollout's archive is, and keeps that for `holder`.
     std::function<void(v1::DrillSpec spec, const std::string& holder,
@@ -37,11 +35,11 @@ class WaveDesk {
     std::function<void(const std::string& holder, std::vector<std::string> contents)> hold;
     std::function<void(const std::string& holder)> let_go;
     // Both begin a cluster's operation under that id.
-    std::function<grpc::Status(const v1::DrillSpec& spec, const std::string& id)> start;
-    std::function<grpc::Status(const v1::RollbackRolloutRequest& request, const std::string& who,
+    std::function<absl::Status(const v1::DrillSpec& spec, const std::string& id)> start;
+    std::function<absl::Status(const v1::RollbackRolloutRequest& request, const std::string& who,
                                const std::string& id)>
         roll_back;
-    std::function<grpc::Status(const std::string& id, bool pause, const std::string& who, const std::string& why)>
+    std::function<absl::Status(const std::string& id, bool pause, const std::string& who, const std::string& why)>
         pause;
     std::function<absl::Status(const std::string& id, const std::string& by)> abort;
     // What became of an operation; NotFound: it never began.
@@ -65,28 +63,32 @@ class WaveDesk {
   void Plan(const v1::FleetSpec& spec, v1::PlanFleetResponse* response, Done done);
   void Start(const v1::FleetSpec& spec, std::string* id, Done done);
 
-  grpc::Status List(v1::ListFleetResponse* response) const;
-  grpc::Status Get(const std::string& id, v1::FleetOperation* operation) const;
-  grpc::Status Pause(const std::string& id, const std::string& who, const std::string& why);
-  grpc::Status Resume(const std::string& id, const std::string& who, const std::string& why);
-  grpc::Status Abort(const std::string& id, const std::string& by);
+  absl::Status List(v1::ListFleetResponse* response) const;
+  absl::Status Get(const std::string& id, v1::FleetOperation* operation) const;
+  absl::Status Pause(const std::string& id, const std::string& who, const std::string& why);
+  absl::Status Resume(const std::string& id, const std::string& who, const std::string& why);
+  absl::Status Abort(const std::string& id, const std::string& by);
   // Takes a rollout that has ended back on every cluster that it reached.
-  grpc::Status RollBack(const v1::RollBackFleetRequest& request, const std::string& who, std::string* back);
+  absl::Status RollBack(const v1::RollBackFleetRequest& request, const std::string& who, std::string* back);
 
  private:
   // With every cluster in its wave. InvalidArgument or FailedPrecondition, in one line, also where one cluster would
   // not take it.
   absl::StatusOr<v1::FleetOperation> Arrange(const v1::FleetSpec& spec, std::vector<std::string>* left_out) const;
-  grpc::Status Begin(const v1::FleetOperation& operation);
+  // Calls `then` with `spec`, whose archives are filled in and kept for `holder`; or else `failed`.
+  void Resolve(v1::FleetSpec spec, const std::string& holder, Done failed,
+               std::function<void(const v1::FleetSpec&)> then);
+  absl::Status Begin(const v1::FleetOperation& operation);
   void Tick();
+  void StepSoon(const std::string& id);
   void Step(FleetRun* run);
-  grpc::Status BeginPart(const v1::FleetOperation& operation, const v1::FleetPart& part);
+  absl::Status BeginPart(const v1::FleetOperation& operation, const v1::FleetPart& part);
   void Keep(FleetRun* run);
   void Finish(const v1::FleetOperation& ended);
   // By itself, after it has stopped at failures.
   void TakeBack(const v1::FleetOperation& ended);
   // NOT_FOUND, FAILED_PRECONDITION: why it cannot be told anything.
-  grpc::Status FindRunning(const std::string& id, FleetRun** run);
+  absl::Status FindRunning(const std::string& id, FleetRun** run);
 
   CoreLoop& core_;
   Registry& registry_;

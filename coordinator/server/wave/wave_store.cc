@@ -1,8 +1,6 @@
 #include "coordinator/server/wave/wave_store.h"
 
 #include <algorithm>
-#include <map>
-#include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
@@ -36,21 +34,15 @@ absl::StatusOr<std::vector<v1::FleetOperation>> WaveStore::Heads() const {
 
 absl::StatusOr<v1::FleetOperation> WaveStore::Find(const std::string& id) const {
   v1::FleetOperation operation;
-  // Ids have one length, but for those that end in "-back": a key that begins with this one may be another's.
-  const auto read = [&](const char* kind) -> absl::StatusOr<std::string> {
-    const auto found = notes_.All(absl::StrCat(kind, id));
-    if (!found.ok()) return found.status();
-    const auto own = found->find("");
-    if (own == found->end())
-      return absl::NotFoundError(absl::StrCat("unknown operation ", id, "; see 'jettyfleet rollout list'"));
-    return own->second;
-  };
-  const absl::StatusOr<std::string> head = read(kHeads);
+  const auto head = notes_.Get(kHeads + id);
   if (!head.ok()) return head.status();
-  const absl::StatusOr<std::string> planned = read(kPlanned);
+  const auto planned = notes_.Get(kPlanned + id);
   if (!planned.ok()) return planned.status();
+  if (!head->has_value() || !planned->has_value()) {
+    return absl::NotFoundError(absl::StrCat("unknown operation ", id, "; see 'jettyfleet rollout list'"));
+  }
   v1::FleetOperation parts;
-  if (!operation.ParseFromString(*head) || !parts.ParseFromString(*planned)) return Damaged(id);
+  if (!operation.ParseFromString(**head) || !parts.ParseFromString(**planned)) return Damaged(id);
   operation.mutable_parts()->Swap(parts.mutable_parts());
   const auto changed = notes_.All(absl::StrCat(kChanged, id, "/"));
   if (!changed.ok()) return changed.status();

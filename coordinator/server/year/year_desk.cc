@@ -2,13 +2,11 @@
 
 #include <algorithm>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "coordinator/history/cluster_year.h"
 #include "coordinator/journal/history_gap.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -38,14 +36,13 @@ void YearDesk::Start() {
   core_.PostAfter(kDaily, [this] { Start(); });
   RemoveOld();
   absl::StatusOr<std::vector<KeptOperation>> kept = history_.Operations();
-  const auto until = notes_.All(kUntil);
+  const auto until = notes_.GetInt(kUntil);
   if (!kept.ok() || !until.ok()) {
     return LogWarning(absl::StrCat("the yearly report may lack operations: ",
                                    (kept.ok() ? until.status() : kept.status()).message()));
   }
-  uint64_t last = 0;
-  if (!until->empty() && !absl::SimpleAtoi(until->begin()->second, &last)) last = 0;
-  if (until->empty()) {
+  const auto last = static_cast<uint64_t>(until->value_or(0));
+  if (!until->has_value()) {
     const absl::Time since = kept->empty() ? clock_.WallNow() : kept->front().last_at;
     notes_.Put(kSince, absl::StrCat(absl::ToUnixSeconds(since))).IgnoreError();
   }
@@ -86,10 +83,10 @@ absl::Status YearDesk::Summarise(const std::string& id) {
   const v1::OperationSummary summary =
       SummaryOf(report, cluster == registry_.clusters().end() ? v1::ClusterDescription() : cluster->second.description);
   const std::string key = KeyOf(summary);
-  const auto kept = notes_.All(key);
+  const auto kept = notes_.Get(key);
   if (!kept.ok()) return kept.status();
   // Objective and consent are those of its end, whatever is described by now.
-  return kept->contains("") ? absl::OkStatus() : notes_.Put(key, summary.SerializeAsString());
+  return kept->has_value() ? absl::OkStatus() : notes_.Put(key, summary.SerializeAsString());
 }
 
 void YearDesk::RemoveOld() {
@@ -105,11 +102,9 @@ void YearDesk::RemoveOld() {
 }
 
 absl::StatusOr<absl::Time> YearDesk::Since() const {
-  const auto since = notes_.All(kSince);
+  const auto since = notes_.GetInt(kSince);
   if (!since.ok()) return since.status();
-  int64_t seconds = 0;
-  const bool known = !since->empty() && absl::SimpleAtoi(since->begin()->second, &seconds);
-  return known ? absl::FromUnixSeconds(seconds) : absl::InfiniteFuture();
+  return since->has_value() ? absl::FromUnixSeconds(**since) : absl::InfiniteFuture();
 }
 
 void YearDesk::Read(const v1::ReadYearRequest& request, const std::shared_ptr<Stream>& stream) {
@@ -117,11 +112,11 @@ void YearDesk::Read(const v1::ReadYearRequest& request, const std::shared_ptr<St
   const absl::Time since = FromProto(request.since());
   const absl::Time until = request.has_until() ? std::min(now, FromProto(request.until())) : now;
   if (!request.has_since() || since >= until || until - since > absl::Hours(24 * 3660)) {
-    return stream->Close({grpc::StatusCode::INVALID_ARGUMENT, "the report must begin in the past, and before it ends"});
+    return stream->Close(absl::InvalidArgumentError("the report must begin in the past, and before it ends"));
   }
   const absl::StatusOr<absl::Time> known = Since();
   const absl::StatusOr<std::vector<v1::UnknownPeriod>> gaps = HistoryGaps(notes_);
-  if (!known.ok() || !gaps.ok()) return stream->Close(ToGrpc(known.ok() ? gaps.status() : known.status()));
+  if (!known.ok() || !gaps.ok()) return stream->Close(known.ok() ? gaps.status() : known.status());
   const auto reading = std::make_shared<Reading>();
   reading->stream = stream;
   reading->month = absl::ToCivilMonth(since, absl::UTCTimeZone());
@@ -144,7 +139,7 @@ void YearDesk::Read(const v1::ReadYearRequest& request, const std::shared_ptr<St
 
 void YearDesk::ReadMonth(const std::shared_ptr<Reading>& reading) {
   const auto month = notes_.All(PrefixOf(reading->month));
-  if (!month.ok()) return reading->stream->Close(ToGrpc(month.status()));
+  if (!month.ok()) return reading->stream->Close(month.status());
   for (const auto& [key, value] : *month) {
     v1::OperationSummary summary;
     if (!summary.ParseFromString(value)) continue;
@@ -169,7 +164,7 @@ void YearDesk::Answer(const Reading& reading) const {
     *next.mutable_part()->add_clusters() = year;
     reading.stream->Write(std::move(next));
   }
-  reading.stream->Close(grpc::Status::OK);
+  reading.stream->Close(absl::OkStatus());
 }
 
 }  // namespace jettyfleet

@@ -24,9 +24,6 @@
 #include "coordinator/service/agent_service.h"
 #include "coordinator/service/archive_services.h"
 #include "coordinator/service/desk_services.h"
-#include "coordinator/service/fleet_service.h"
-#include "coordinator/service/series_services.h"
-#include "coordinator/service/standby_service.h"
 #include "tests/coordinator/archive/archive_store.h"
 #include "tests/testing/pki/test_fleet.h"
 #include "tests/testing/rpc/every_rpc.h"
@@ -113,9 +110,9 @@ class StreamsTest : public testing::Test {
   StreamsTest() {
     grpc::ServerBuilder builder;
     builder.AddListeningPort("127.0.0.1:0", *CoordinatorCredentials(fleet_.Material(Role::kCoordinator)), &port_);
+    for (const auto& service : services_) builder.RegisterService(service.get());
     for (grpc::Service* const service :
-         std::initializer_list<grpc::Service*>{&access_, &agents_, &archives_, &backups_, &checks_, &fetches_, &fleets_,
-                                               &pages_, &routes_, &schedules_, &standbys_, &waves_, &years_}) {
+         std::initializer_list<grpc::Service*>{&agents_, &archives_, &backups_, &fetches_}) {
       builder.RegisterService(service);
     }
     server_ = builder.BuildAndStart();
@@ -163,35 +160,18 @@ class StreamsTest : public testing::Test {
   CoreLoop core_{SystemClock()};
   DenyList deny_list_{""};
   CallerGate gate_{&deny_list_, false};
-  AccessService access_{core_, gate_, Unreached<AccessDesk>()};
   AgentService agents_{core_, gate_, Unreached<AgentSessionHandler>()};
   ArchiveService archives_{gate_, store_.desk()};
   BackupService backups_{core_, gate_, Unreached<BackupDesk>()};
-  CheckService checks_{core_, gate_, Unreached<Registry>(), Unreached<CheckDesk>(), nullptr};
   FetchService fetches_{gate_, store_.desk()};
-  FleetService fleets_{core_,
-                       gate_,
-                       Unreached<Registry>(),
-                       Unreached<EventLog>(),
-                       Unreached<FleetDesk>(),
-                       Unreached<ApplyDesk>(),
-                       Unreached<OperationDesk>(),
-                       Unreached<RolloutDesk>(),
-                       Unreached<DryRunDesk>(),
-                       Unreached<OwnDirectories>(),
-                       Unreached<RestoreDesk>(),
-                       Unreached<ScheduleDesk>(),
-                       Unreached<DocumentDesk>(),
-                       Unreached<StrayDesk>(),
-                       Unreached<ClusterClaims>(),
-                       Unreached<FleetStore>()};
-  PageService pages_{core_, gate_, Unreached<PageDesk>(), [](v1::OpenPageResponse*) {}};
-  RouteService routes_{core_, gate_, Unreached<Registry>(), Unreached<RouteDesk>()};
-  ScheduleService schedules_{
-      core_, gate_, Unreached<Registry>(), Unreached<ScheduleDesk>(), Unreached<NoticeDesk>(), Unreached<FleetStore>()};
-  StandbyService standbys_{core_, gate_, Unreached<FleetStore>(), Unreached<StandbyDesk>()};
-  WaveService waves_{core_, gate_, Unreached<WaveDesk>(), Unreached<FleetStore>()};
-  YearService years_{core_, gate_, Unreached<YearDesk>(), Unreached<FleetStore>()};
+  const std::vector<std::unique_ptr<grpc::Service>> services_ = MakeDeskServices(
+      core_, gate_,
+      {Unreached<Registry>(),       Unreached<FleetStore>(),   Unreached<ClusterClaims>(), Unreached<AccessDesk>(),
+       Unreached<AccessJudge>(),    Unreached<ApplyDesk>(),    Unreached<ChangeDesk>(),    Unreached<CheckDesk>(),
+       Unreached<OwnDirectories>(), Unreached<DocumentDesk>(), Unreached<DryRunDesk>(),    Unreached<EventLog>(),
+       Unreached<FleetDesk>(),      Unreached<NoticeDesk>(),   Unreached<OperationDesk>(), Unreached<PageDesk>(),
+       Unreached<RolloutDesk>(),    Unreached<RouteDesk>(),    Unreached<ScheduleDesk>(),  Unreached<StandbyDesk>(),
+       Unreached<StrayDesk>(),      Unreached<WaveDesk>(),     Unreached<YearDesk>()});
   int port_ = 0;
   std::unique_ptr<grpc::Server> server_;
 };

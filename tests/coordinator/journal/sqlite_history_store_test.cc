@@ -1,5 +1,3 @@
-#include "coordinator/journal/sqlite_history_store.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "coordinator/journal/sqlite_journal.h"
+#include "coordinator/journal/sqlite_stores.h"
 #include "tests/coordinator/journal/records.h"
 #include "tests/testing/files/temporary_directory.h"
 

@@ -42,11 +42,10 @@ class PageDeskTest : public testing::Test {
             .status =
                 [](const v1::GetStatusRequest&, v1::GetStatusResponse* response) {
                   response->add_clusters()->set_cluster("blue");
-                  return grpc::Status::OK;
+                  return absl::OkStatus();
                 },
             .operations = [this](const auto&, auto*) { return listed_; },
-            .operation = [](const std::string&,
-                            auto*) { return grpc::Status(grpc::StatusCode::NOT_FOUND, "no such operation"); },
+            .operation = [](const std::string&, auto*) { return absl::NotFoundError("no such operation"); },
             .schedules = [](const auto&, auto*) {},
             .busy =
                 [] {
@@ -95,7 +94,7 @@ class PageDeskTest : public testing::Test {
     return cookie.substr(0, cookie.find(';'));
   }
 
-  grpc::Status listed_;  // how operations are listed
+  absl::Status listed_;  // how operations are listed
   bool hidden_ = false;  // the access file leaves nothing to look at
   TemporaryDirectory directory_;
   DenyList deny_list_{directory_.path() + "/denied"};
@@ -151,7 +150,7 @@ TEST_F(PageDeskTest, WhatOneMayNotLookAtIsShownNowhere) {
 TEST_F(PageDeskTest, WhatCannotBeReadIsNotCalledUnknown) {
   const std::string mine = SignIn();
   EXPECT_THAT(Ask("/cluster/", mine).body, HasSubstr("Not found"));
-  listed_ = {grpc::StatusCode::DATA_LOSS, "journal /x/journal.db: record 7 cannot be read"};
+  listed_ = absl::DataLossError("journal /x/journal.db: record 7 cannot be read");
   const HttpAnswer answer = Ask("/operations", mine);
   EXPECT_EQ(answer.status, 500u);
   EXPECT_THAT(answer.body, HasSubstr("record 7 cannot be read"));

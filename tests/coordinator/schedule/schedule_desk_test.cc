@@ -82,7 +82,7 @@ class ScheduleDeskTest : public testing::Test {
          for (int day = 1; day <= 8; ++day) days.push_back({after + absl::Hours(24) * day});
          return days;
        },
-       .start = [](const v1::DrillSpec&, std::string*) { return grpc::Status::OK; },
+       .start = [](const v1::DrillSpec&, std::string*) { return absl::OkStatus(); },
        .holder = [](const std::string&) { return std::string(); },
        .note = [this](const std::string& cluster,
                       const std::string& text) { events_.push_back(cluster + ": " + text); },
@@ -103,7 +103,7 @@ TEST_F(ScheduleDeskTest, ListsWhatTheCalendarSaysAndKeepsAPauseOverARestart) {
     EXPECT_TRUE(desk_.Pause(pause, "operator ada").ok());
     pause.set_cluster("blue");
     pause.set_schedule("weekly");
-    EXPECT_THAT(desk_.Pause(pause, "operator ada").error_message(), HasSubstr("no schedule weekly; described: daily"));
+    EXPECT_THAT(desk_.Pause(pause, "operator ada").message(), HasSubstr("no schedule weekly; described: daily"));
   });
   EXPECT_THAT(events_, testing::ElementsAre(": all schedules are paused by operator ada: audit"));
   ScheduleDesk next(core_, aside_, registry_, notes_, clock_, 1,

@@ -27,7 +27,7 @@ using testing::HasSubstr;
 using testing::IsEmpty;
 
 struct Outcome {
-  grpc::Status status;
+  absl::Status status;
   v1::CheckReport report;
 };
 
@@ -146,8 +146,8 @@ class CheckDeskTest : public testing::Test {
   struct Asked {
     uint64_t caller = 0;
     v1::CheckReport report;
-    std::promise<grpc::Status> promise;
-    std::future<grpc::Status> status = promise.get_future();
+    std::promise<absl::Status> promise;
+    std::future<absl::Status> status = promise.get_future();
   };
 
   std::unique_ptr<Asked> Ask(bool rehash = false) {
@@ -155,7 +155,7 @@ class CheckDeskTest : public testing::Test {
     OnCore([&] {
       v1::CheckRequest request;
       request.set_rehash(rehash);
-      asked->caller = desk_.Check("blue", request, &asked->report, [asked = asked.get()](const grpc::Status& status) {
+      asked->caller = desk_.Check("blue", request, &asked->report, [asked = asked.get()](const absl::Status& status) {
         asked->promise.set_value(status);
       });
     });
@@ -252,7 +252,7 @@ TEST_F(CheckDeskTest, WhoGivesUpIsAnsweredAtOnceAndMarkersGo) {
   OnCore([this] { hold_inspections_ = true; });
   const auto asked = Ask();
   OnCore([&] { desk_.Cancel(asked->caller); });
-  EXPECT_EQ(asked->status.get().error_code(), grpc::StatusCode::CANCELLED);
+  EXPECT_EQ(asked->status.get().code(), absl::StatusCode::kCancelled);
   LetGo();
   WaitUntilIdle();
   OnCore([&] {
@@ -269,7 +269,7 @@ TEST_F(CheckDeskTest, OneOfTwoGivesUp) {
   const auto second = Ask();
   const auto third = Ask();
   OnCore([&] { desk_.Cancel(second->caller); });
-  EXPECT_EQ(second->status.get().error_code(), grpc::StatusCode::CANCELLED);
+  EXPECT_EQ(second->status.get().code(), absl::StatusCode::kCancelled);
   EXPECT_FALSE(Ended(*first));
   LetGo();
   EXPECT_TRUE(first->status.get().ok());
@@ -283,9 +283,9 @@ TEST_F(CheckDeskTest, TooManyAreRefused) {
   EXPECT_FALSE(Ended(*all.back()));
   const auto last = Ask();
   EXPECT_EQ(last->caller, 0u);
-  const grpc::Status status = last->status.get();
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::RESOURCE_EXHAUSTED);
-  EXPECT_THAT(status.error_message(), HasSubstr("try again later"));
+  const absl::Status status = last->status.get();
+  EXPECT_EQ(status.code(), absl::StatusCode::kResourceExhausted);
+  EXPECT_THAT(status.message(), HasSubstr("try again later"));
   LetGo();
   for (const auto& one : all) EXPECT_TRUE(one->status.get().ok());
 }

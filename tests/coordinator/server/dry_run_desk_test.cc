@@ -50,10 +50,10 @@ class DryRunDeskTest : public testing::Test {
     spec.set_allow_fencing(true);
     return spec;
   }
-  grpc::Status DryRun(const v1::DrillSpec& spec) {
-    std::promise<grpc::Status> result;
+  absl::Status DryRun(const v1::DrillSpec& spec) {
+    std::promise<absl::Status> result;
     core_.Post([&] {
-      desk_.DryRun(spec, &response_, [&result](grpc::Status status) { result.set_value(std::move(status)); });
+      desk_.DryRun(spec, &response_, [&result](absl::Status status) { result.set_value(std::move(status)); });
     });
     return result.get_future().get();
   }
@@ -132,9 +132,9 @@ TEST_F(DryRunDeskTest, APredictionThatIsNotHadSaysWhy) {
 TEST_F(DryRunDeskTest, WhatCouldNotBegin) {
   v1::DrillSpec spec = Spec(v1::SCENARIO_EVICT);
   spec.set_resource("other");
-  EXPECT_EQ(DryRun(spec).error_code(), grpc::StatusCode::INVALID_ARGUMENT);
+  EXPECT_EQ(DryRun(spec).code(), absl::StatusCode::kInvalidArgument);
   Dc(registry_.Find("c"))->set_dc_with_quorum(v1::ANSWER_NO);
-  EXPECT_EQ(DryRun(Spec(v1::SCENARIO_EVICT)).error_code(), grpc::StatusCode::FAILED_PRECONDITION);
+  EXPECT_EQ(DryRun(Spec(v1::SCENARIO_EVICT)).code(), absl::StatusCode::kFailedPrecondition);
 }
 
 }  // namespace

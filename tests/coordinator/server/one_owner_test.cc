@@ -69,7 +69,7 @@ struct Coordinator {
     spec.set_scenario(rollout ? v1::SCENARIO_ROLLOUT : v1::SCENARIO_EVICT);
     if (rollout) spec.mutable_rollout()->set_restart_only(true);
     std::string id;
-    refusal = operations.Start(spec, &id).error_message();
+    refusal = std::string(operations.Start(spec, &id).message());
   }
   void Apply() {
     v1::ApplyRequest request;
@@ -84,8 +84,8 @@ struct Coordinator {
     routes.Drain(request, {"c", "operator alice", "a test", routed.back()});
   }
   void Restore() {
-    restores.Restore("c", "operator alice", "", /*take_over=*/false, &restored,
-                     [this](const grpc::Status& status) { refusal = status.error_message(); });
+    changes.Restore("c", "operator alice", "", /*take_over=*/false, &restored,
+                    [this](const absl::Status& status) { refusal = std::string(status.message()); });
   }
 
   std::string LastEvent() const {
@@ -115,7 +115,6 @@ struct Coordinator {
   OperationDesk operations{core, registry, agents, *journal, journal->history_store(), clock, claims, nullptr};
   FreshLook look{core, registry, agents, clock};
   ChangeDesk changes{core, registry, agents, look, *journal, clock, claims, nullptr};
-  RestoreDesk restores{changes, clock};
   ApplyDesk applies{changes, registry, agents, look, *journal, journal->fleet_store(), clock};
   RouteDesk routes{changes, registry, look, clock};
   std::vector<std::shared_ptr<ApplyDesk::ProgressStream>> applied;

@@ -76,15 +76,15 @@ TEST_F(OperationDeskTest, NoneWereKept) {
 TEST_F(OperationDeskTest, DamagedSecondsAreAnErrorOnlyWhereTheyAreAskedFor) {
   history_.failure = absl::DataLossError("damaged: ask without it");
   EXPECT_TRUE(desk_.Get("", "d-1", &report_).ok());
-  const grpc::Status status = desk_.GetWithSeconds("", "d-1", &report_);
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::DATA_LOSS);
-  EXPECT_EQ(status.error_message(), "damaged: ask without it");
+  const absl::Status status = desk_.GetWithSeconds("", "d-1", &report_);
+  EXPECT_EQ(status.code(), absl::StatusCode::kDataLoss);
+  EXPECT_EQ(status.message(), "damaged: ask without it");
 }
 
 TEST_F(OperationDeskTest, NoSuchOperation) {
   for (const auto& [cluster, id] : {std::pair{"", "d-2"}, {"red", "d-1"}}) {
-    EXPECT_EQ(desk_.Get(cluster, id, &report_).error_code(), grpc::StatusCode::NOT_FOUND) << cluster << id;
-    EXPECT_EQ(desk_.GetWithSeconds(cluster, id, &report_).error_code(), grpc::StatusCode::NOT_FOUND) << cluster << id;
+    EXPECT_EQ(desk_.Get(cluster, id, &report_).code(), absl::StatusCode::kNotFound) << cluster << id;
+    EXPECT_EQ(desk_.GetWithSeconds(cluster, id, &report_).code(), absl::StatusCode::kNotFound) << cluster << id;
   }
 }
 

@@ -13,6 +13,7 @@
 #include "common/proto_time.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/rollback.h"
+#include "coordinator/rpc/grpc_status.h"
 #include "tests/coordinator/archive/archive_store.h"
 #include "tests/coordinator/rolling/ended_rollout.h"
 #include "tests/coordinator/rolling/healthy_view.h"
@@ -51,9 +52,9 @@ class RolloutDeskTest : public testing::Test {
     });
     done.get_future().get();
   }
-  grpc::Status Await(std::function<void(RolloutDesk::Done)> call) {
-    std::promise<grpc::Status> result;
-    core_.Post([&] { call([&result](grpc::Status status) { result.set_value(std::move(status)); }); });
+  absl::Status Await(std::function<void(RolloutDesk::Done)> call) {
+    std::promise<absl::Status> result;
+    core_.Post([&] { call([&result](absl::Status status) { result.set_value(std::move(status)); }); });
     return result.get_future().get();
   }
 
@@ -65,10 +66,10 @@ class RolloutDeskTest : public testing::Test {
     spec.mutable_rollout()->set_version(version);
     return spec;
   }
-  grpc::Status Plan(const v1::DrillSpec& spec) {
+  absl::Status Plan(const v1::DrillSpec& spec) {
     return Await([&](RolloutDesk::Done done) { rollouts_.Plan(spec, &plan_, std::move(done)); });
   }
-  grpc::Status Start(const v1::DrillSpec& spec) {
+  absl::Status Start(const v1::DrillSpec& spec) {
     return Await([&](RolloutDesk::Done done) { rollouts_.Start(spec, "q-1", &started_, std::move(done)); });
   }
   // An operation that hears nobody asks for nothing, and ends as soon as it is told to.
@@ -127,8 +128,8 @@ TEST_F(RolloutDeskTest, ThePlanIsTheOrderWithTheArchivesOwnDigest) {
   // What a client says of the content counts for nothing.
   spec.mutable_rollout()->set_sha256("another");
   spec.mutable_rollout()->set_size(1);
-  const grpc::Status status = Plan(spec);
-  ASSERT_TRUE(status.ok()) << status.error_message();
+  const absl::Status status = Plan(spec);
+  ASSERT_TRUE(status.ok()) << status.message();
   std::vector<std::string> order;
   for (const v1::PlannedVisit& visit : plan_.visits()) order.push_back(visit.node());
   EXPECT_THAT(order, ElementsAre("node-03", "node-01", "node-02"));
@@ -153,25 +154,25 @@ TEST_F(RolloutDeskTest, WhatCannotBeIsRefusedAndNothingBegins) {
   const struct {
     const char* name;
     std::function<void(v1::DrillSpec*)> bend;
-    grpc::StatusCode code;
+    absl::StatusCode code;
     const char* says;
   } cases[] = {
-      {"unknown version", [](v1::DrillSpec* s) { s->mutable_rollout()->set_version("9"); }, grpc::StatusCode::NOT_FOUND,
+      {"unknown version", [](v1::DrillSpec* s) { s->mutable_rollout()->set_version("9"); }, absl::StatusCode::kNotFound,
        "there is no archive app 9"},
-      {"no name", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_name(); }, grpc::StatusCode::INVALID_ARGUMENT,
+      {"no name", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_name(); }, absl::StatusCode::kInvalidArgument,
        "the archive's name '' is not"},
       {"a target elsewhere", [](v1::DrillSpec* s) { s->mutable_rollout()->set_target("/etc/passwd"); },
-       grpc::StatusCode::INVALID_ARGUMENT, "/etc/passwd does not end in .war"},
+       absl::StatusCode::kInvalidArgument, "/etc/passwd does not end in .war"},
       {"too many at once", [](v1::DrillSpec* s) { s->mutable_rollout()->set_max_unavailable(17); },
-       grpc::StatusCode::INVALID_ARGUMENT, "max_unavailable is 17"},
+       absl::StatusCode::kInvalidArgument, "max_unavailable is 17"},
   };
   for (const auto& one : cases) {
     SCOPED_TRACE(one.name);
     v1::DrillSpec spec = App("2");
     one.bend(&spec);
-    for (const grpc::Status& status : {Plan(spec), Start(spec)}) {
-      EXPECT_EQ(status.error_code(), one.code) << status.error_message();
-      EXPECT_THAT(status.error_message(), HasSubstr(one.says));
+    for (const absl::Status& status : {Plan(spec), Start(spec)}) {
+      EXPECT_EQ(status.code(), one.code) << status.message();
+      EXPECT_THAT(status.message(), HasSubstr(one.says));
     }
   }
   OnCore([this] { EXPECT_EQ(operations_.RunningOn("c"), ""); });
@@ -180,9 +181,9 @@ TEST_F(RolloutDeskTest, WhatCannotBeIsRefusedAndNothingBegins) {
 
 TEST_F(RolloutDeskTest, APlanNeedsToHearTheCluster) {
   LoseAgents();
-  const grpc::Status status = Plan(App("2"));
-  EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(status.error_message(), HasSubstr("no DC with quorum can be reached"));
+  const absl::Status status = Plan(App("2"));
+  EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_THAT(status.message(), HasSubstr("no DC with quorum can be reached"));
 }
 
 TEST_F(RolloutDeskTest, ARolloutThatFailedIsTakenBackByItself) {
@@ -231,16 +232,16 @@ TEST_F(RolloutDeskTest, ARollbackThatIsAskedFor) {
   request.set_why("ticket 8");
   std::string id;
   OnCore([&] {
-    const grpc::Status unknown = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_EQ(unknown.error_code(), grpc::StatusCode::NOT_FOUND);
+    const absl::Status unknown = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_EQ(unknown.code(), absl::StatusCode::kNotFound);
     JournalFailedRollout(clock_.WallNow());
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_TRUE(status.ok()) << status.error_message();
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_TRUE(status.ok()) << status.message();
     EXPECT_EQ(operations_.RunningOn("c"), id);
-    const grpc::Status second = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_EQ(second.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-    EXPECT_THAT(second.error_message(), HasSubstr("cluster c is in use by"));
-    EXPECT_EQ(second.error_details(), "") << "there is something to go back to, and not now";
+    const absl::Status second = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_EQ(second.code(), absl::StatusCode::kFailedPrecondition);
+    EXPECT_THAT(second.message(), HasSubstr("cluster c is in use by"));
+    EXPECT_EQ(DetailsOf(second), "") << "there is something to go back to, and not now";
   });
 }
 
@@ -252,9 +253,9 @@ TEST_F(RolloutDeskTest, NothingToGoBackToIsNotTheSameAsNotNow) {
     std::vector<v1::JournalRecord> records = FailedRollout();
     records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->set_restart_only(true);
     JournalAll(records, clock_.WallNow());
-    const grpc::Status nothing = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_EQ(nothing.error_code(), grpc::StatusCode::FAILED_PRECONDITION) << nothing.error_message();
-    EXPECT_EQ(nothing.error_details(), kNothingToGoBackTo);
+    const absl::Status nothing = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_EQ(nothing.code(), absl::StatusCode::kFailedPrecondition) << nothing.message();
+    EXPECT_EQ(DetailsOf(nothing), kNothingToGoBackTo);
   });
 }
 
@@ -268,8 +269,8 @@ TEST_F(RolloutDeskTest, WhatPausedAtAFailureGoesOnOnce) {
     records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->set_on_failure(v1::ON_FAILURE_PAUSE);
     JournalAll(records, clock_.WallNow());
     std::string id;
-    const grpc::Status status = rollouts_.GoOn(request, "operator bob", &id);
-    ASSERT_TRUE(status.ok()) << status.error_message();
+    const absl::Status status = rollouts_.GoOn(request, "operator bob", &id);
+    ASSERT_TRUE(status.ok()) << status.message();
     EXPECT_EQ(id, "d-1-part2");
     EXPECT_EQ(operations_.RunningOn("c"), id);
     EXPECT_EQ(journal_.RecordsOf(id).at(0).who(), "operator bob");
@@ -277,11 +278,11 @@ TEST_F(RolloutDeskTest, WhatPausedAtAFailureGoesOnOnce) {
   });
   OnCore([&] {
     std::string id;
-    const grpc::Status again = rollouts_.GoOn(request, "operator bob", &id);
-    EXPECT_EQ(again.error_message(), "rollout d-1 continued as d-1-part2; use 'jettyfleet rollout resume d-1-part2'");
+    const absl::Status again = rollouts_.GoOn(request, "operator bob", &id);
+    EXPECT_EQ(again.message(), "rollout d-1 continued as d-1-part2; use 'jettyfleet rollout resume d-1-part2'");
     v1::RollbackRolloutRequest back;
     back.set_operation_id("d-1");
-    EXPECT_EQ(rollouts_.Rollback(back, "operator bob", &id).error_message(),
+    EXPECT_EQ(rollouts_.Rollback(back, "operator bob", &id).message(),
               "rollout d-1 continued as d-1-part2; use 'jettyfleet rollout rollback d-1-part2'");
   });
 }
@@ -296,7 +297,7 @@ TEST_F(RolloutDeskTest, APauseIsKeptAndTold) {
     return told;
   };
   OnCore([&] {
-    EXPECT_EQ(operations_.SetPause("ro-9", true, "operator bob", "").error_code(), grpc::StatusCode::NOT_FOUND);
+    EXPECT_EQ(operations_.SetPause("ro-9", true, "operator bob", "").code(), absl::StatusCode::kNotFound);
     EXPECT_TRUE(operations_.SetPause(id, true, "operator bob", "lunch").ok());
   });
   OnCore([&] {
@@ -320,9 +321,9 @@ TEST_F(RolloutDeskTest, NothingToGoBackTo) {
     records.erase(records.begin() + 2, records.end() - 1);
     JournalAll(std::move(records), clock_.WallNow());
     std::string id;
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-    EXPECT_THAT(status.error_message(), HasSubstr("there is nothing to go back to"));
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+    EXPECT_THAT(status.message(), HasSubstr("there is nothing to go back to"));
     EXPECT_EQ(operations_.RunningOn("c"), "");
   });
 }
@@ -341,9 +342,9 @@ TEST_F(RolloutDeskTest, WhatHasBeenTakenBackIsNotTakenBackAgain) {
     ended.mutable_operation_ended()->set_state(v1::OPERATION_STATE_PASSED);
     JournalAll({began, ended}, clock_.WallNow(), "d-2");
     std::string id;
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_EQ(status.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-    EXPECT_EQ(status.error_message(), "there is nothing to go back to: d-1 has already been rolled back by d-2");
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
+    EXPECT_EQ(status.message(), "there is nothing to go back to: d-1 has already been rolled back by d-2");
     EXPECT_EQ(operations_.RunningOn("c"), "");
   });
 }
@@ -364,8 +365,8 @@ TEST_F(RolloutDeskTest, AFullHistoryIsNoReasonNotToGoBack) {
     }
     JournalFailedRollout(clock_.WallNow());
     std::string id;
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    EXPECT_TRUE(status.ok()) << status.error_message();
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    EXPECT_TRUE(status.ok()) << status.message();
   });
 }
 
@@ -378,8 +379,8 @@ TEST_F(RolloutDeskTest, WhoHasCaughtUpWithItGoesBackToo) {
     JournalFailedRollout(clock_.WallNow() - absl::Minutes(1));
     JournalCatchUp("node-03", kBefore1, clock_.WallNow(), "d-2");
     std::string id;
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    ASSERT_TRUE(status.ok()) << status.error_message();
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    ASSERT_TRUE(status.ok()) << status.message();
     v1::OperationReport report;
     ASSERT_TRUE(operations_.Get("c", id, &report).ok());
     EXPECT_THAT(report.spec().nodes(), ElementsAre("node-03", "node-02", "node-01"));
@@ -428,8 +429,8 @@ TEST_F(RolloutDeskTest, ButNotWhoCaughtUpWithTheSameArchiveBefore) {
     JournalCatchUp("node-03", kBefore1, clock_.WallNow() - absl::Hours(700), "d-0");
     JournalFailedRollout(clock_.WallNow());
     std::string id;
-    const grpc::Status status = rollouts_.Rollback(request, "operator bob", &id);
-    ASSERT_TRUE(status.ok()) << status.error_message();
+    const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
+    ASSERT_TRUE(status.ok()) << status.message();
     v1::OperationReport report;
     ASSERT_TRUE(operations_.Get("c", id, &report).ok());
     EXPECT_THAT(report.spec().nodes(), ElementsAre("node-02", "node-01"));
@@ -440,21 +441,21 @@ TEST_F(RolloutDeskTest, WhatIsTakenBackIsTheCoordinatorsToSay) {
   v1::DrillSpec spec = App("2");
   spec.mutable_rollout()->set_rolls_back("ro-1");
   spec.mutable_rollout()->add_back_to()->set_node("node-01");
-  const grpc::Status status = Plan(spec);
-  ASSERT_TRUE(status.ok()) << status.error_message();
+  const absl::Status status = Plan(spec);
+  ASSERT_TRUE(status.ok()) << status.message();
   EXPECT_EQ(plan_.spec().rollout().rolls_back(), "");
   EXPECT_EQ(plan_.spec().rollout().back_to_size(), 0);
 }
 
 TEST_F(RolloutDeskTest, ItsArchiveIsKeptUntilItHasEnded) {
   LoseAgents();
-  const grpc::Status status = Start(App("2"));
-  ASSERT_TRUE(status.ok()) << status.error_message();
+  const absl::Status status = Start(App("2"));
+  ASSERT_TRUE(status.ok()) << status.message();
   EXPECT_THAT(started_.operation_id(), StartsWith("ro-"));
   EXPECT_THAT(RemovalProblem(), HasSubstr(started_.operation_id() + " needs it"));
-  const grpc::Status second = Start(App("2"));
-  EXPECT_EQ(second.error_code(), grpc::StatusCode::FAILED_PRECONDITION);
-  EXPECT_THAT(second.error_message(), HasSubstr("cluster c is in use by"));
+  const absl::Status second = Start(App("2"));
+  EXPECT_EQ(second.code(), absl::StatusCode::kFailedPrecondition);
+  EXPECT_THAT(second.message(), HasSubstr("cluster c is in use by"));
   OnCore([this] { EXPECT_TRUE(claims_.Abort("c", started_.operation_id(), "operator bob: enough").ok()); });
   OnCore([this] { EXPECT_EQ(operations_.RunningOn("c"), ""); });
   EXPECT_EQ(RemovalProblem(), "");

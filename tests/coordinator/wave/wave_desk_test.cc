@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/rollout/rollback.h"
+#include "coordinator/rpc/grpc_status.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/journal/memory_note_store.h"
 
@@ -39,9 +40,9 @@ class WaveDeskTest : public testing::Test {
 
   std::string Start() {
     std::string id;
-    grpc::Status answer(grpc::StatusCode::UNKNOWN, "no answer");
-    desk_->Start(spec_, &id, [&answer](const grpc::Status& status) { answer = status; });
-    refusal_ = answer.error_message();
+    absl::Status answer = absl::UnknownError("no answer");
+    desk_->Start(spec_, &id, [&answer](const absl::Status& status) { answer = status; });
+    refusal_ = std::string(answer.message());
     if (answer.ok()) Look();
     return id;
   }
@@ -65,8 +66,8 @@ class WaveDeskTest : public testing::Test {
 
   v1::FleetOperation Get(const std::string& id) const {
     v1::FleetOperation operation;
-    const grpc::Status got = desk_->Get(id, &operation);
-    EXPECT_TRUE(got.ok()) << got.error_message();
+    const absl::Status got = desk_->Get(id, &operation);
+    EXPECT_TRUE(got.ok()) << got.message();
     return operation;
   }
 
@@ -92,9 +93,9 @@ class WaveDeskTest : public testing::Test {
                   started_[id] = started_.at(request.operation_id());
                   taken_back_.push_back(started_[id].cluster());
                   reports_[id].set_id(id);
-                  return grpc::Status::OK;
+                  return absl::OkStatus();
                 },
-            .pause = [](const std::string&, bool, const std::string&, const std::string&) { return grpc::Status::OK; },
+            .pause = [](const std::string&, bool, const std::string&, const std::string&) { return absl::OkStatus(); },
             .abort = [](const std::string&, const std::string&) { return absl::OkStatus(); },
             .find = [this](const std::string& id) -> absl::StatusOr<v1::OperationReport> {
               const auto found = reports_.find(id);
@@ -111,13 +112,13 @@ class WaveDeskTest : public testing::Test {
   Registry registry_{"uuid-1", 7, "elsewhere"};
   MemoryNoteStore notes_;
   v1::FleetSpec spec_;
-  grpc::Status refuse_;
+  absl::Status refuse_;
   std::string refusal_;
   std::map<std::string, v1::DrillSpec> started_;
   std::vector<std::string> order_;
   std::vector<std::string> taken_back_;
   std::vector<std::string> asked_back_;  // the operations that were to be taken back
-  grpc::Status refuse_back_;
+  absl::Status refuse_back_;
   std::string holder_;
   std::vector<v1::OperationState> told_;
   std::map<std::string, v1::OperationReport> reports_;
@@ -194,7 +195,7 @@ TEST_F(WaveDeskTest, OnlyNothingToGoBackToIsNothingToDo) {
     bool nothing_to_do;
   } kCases[] = {{kNothingToGoBackTo, v1::OPERATION_STATE_PASSED, true}, {"", v1::OPERATION_STATE_REFUSED, false}};
   for (const auto& one : kCases) {
-    refuse_back_ = grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "because", one.details);
+    refuse_back_ = WithDetails(absl::FailedPreconditionError("because"), one.details);
     std::string back;
     ASSERT_TRUE(desk_->RollBack(request, "operator ada", &back).ok());
     Look();
@@ -217,7 +218,7 @@ TEST_F(WaveDeskTest, WhatCannotBeIsRefusedBeforeAnythingBegins) {
   v1::ListFleetResponse list;
   ASSERT_TRUE(desk_->List(&list).ok());
   EXPECT_EQ(list.operations_size(), 0);
-  EXPECT_THAT(desk_->Pause("fr-none", "", "").error_message(), HasSubstr("unknown operation fr-none"));
+  EXPECT_THAT(desk_->Pause("fr-none", "", "").message(), HasSubstr("unknown operation fr-none"));
 }
 
 }  // namespace
