@@ -95,6 +95,13 @@ class Checker {
         return TakeInForce(event);
       case HistoryEvent::kLifted:
         return TakeLifted(event);
+      case HistoryEvent::kOrdered:
+        op_.began = true;
+        return;
+      case HistoryEvent::kUndone:
+        return Violated("true-success", event.text);
+      case HistoryEvent::kUnserved:
+        return Violated("served", "the last node that answers was taken out");
       case HistoryEvent::kEnded:
         op_.ended = true;
         return;
@@ -250,7 +257,8 @@ class Checker {
       const bool is_of_another = event.action.has_set_lb_server() && backend != (name.empty() ? kOwnBackend : name);
       if (!node.empty() && !is_of_another && clients.kept_from.count(node) == 0) clients.told_at[node] = event.at;
     }
-    if (recorded_.count(event.action.id()) > 0) return;
+    // An apply's prediction is made on a copy, and needs no record.
+    if (recorded_.count(event.action.id()) > 0 || event.action.has_predict_actions()) return;
     // A full journal does not block an undo: the record of the act authorises it.
     if (event.undo && journal_was_full_ && recorded_acts_.count(Target(event.action)) > 0) return;
     Violated("record-first", absl::StrCat(event.action.id(), " to ", event.host));
@@ -324,7 +332,7 @@ class Checker {
     down_ = event.nodes;
   }
 
-  // Another application is stopped with its node.
+  // Another application is stopped with its node, or an instance by a change.
   void TakeStopped(const HistoryEvent& event) {
     op_.others_left.insert({event.text, event.host});
     op_.others_whole.erase({event.text, event.host});

@@ -20,17 +20,19 @@ namespace jettyfleet {
 //   lease-over       a fault was put in force after its lease's end, by that host's clock
 //   outlived         a fault was in force more than 5 s after its lease's end
 //   served           an operation kept clients from a node that served them though fewer than min_serving others did,
-//                    and those had not just failed by themselves
+//                    and those had not just failed by themselves; a change took out the last node that answered
+//   drained-first    an instance that left with its node, or by a change, was stopped while clients were sent to it
 //   whole-first      a node was acted on before the one before it was seen whole again, or all but max_unavailable
 //   replay           the journal does not rebuild the live operation
 //   no-act-after-stop  a forward act was recorded after the operation was stopped
 //   not-ours         an act changed what belongs to another cluster
 //   left-over        something of ours was in force when it must not be
 //   at-rest          the engine did not come to rest
-//   ends             an operation that somebody could finish did not end
+//   ends             an operation or a change that somebody could finish did not end
 //   wrong-release    clients were sent to a node that served another archive than its visit, which went well, gave it
 //   two-releases     a rollout passed though clients were sent to a node with another archive than it was to have
-//   true-success     an operation passed though a node of its plan was not taken out, or not whole again
+//   true-success     an operation passed though a node of its plan was not taken out, or not whole again; a change
+//                    ended well, and what it was to do is not so
 std::vector<std::string> CheckHistory(const History& history, bool must_end);
 
 }  // namespace jettyfleet

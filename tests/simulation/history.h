@@ -21,18 +21,22 @@ struct HistoryEvent {
     kDown,         // nodes: those that are down by our hand now, held out by the CIB with quorum or hit by a fault
     kInForce,      // text: lease, host, armed, local, ends, over_by: a fault of ours was put in force there
     kLifted,       // text: lease, host: it is in force no more
-    kKeptFrom,   // nodes: those that an operation keeps clients from now, by their server or by what they are hit with
-    kAway,       // nodes: those that are off, or no members of the cluster, now
-    kWhole,      // nodes: those that are in full service now (unit, port, HTTP, in rotation)
+    kKeptFrom,  // nodes: those that an operation keeps clients from now, by their server or by what they are hit with
+    kAway,      // nodes: those that are off, or no members of the cluster, now
+    kWhole,     // nodes: those that are in full service now (unit, port, HTTP, in rotation)
     // With a text, either of kKeptFrom and kWhole is of the application that it names, and not of the operation's own.
-    kServing,    // host, text: the archive that clients who are sent there get from now on; empty: none is
-    kStopped,    // text: another application, host, spared, nodes: it is stopped there while those are held out
+    kServing,  // host, text: the archive that clients who are sent there get from now on; empty: none is
+    kStopped,  // text: another application, host, spared, nodes: it is stopped there while those are held out
+    // The same of the application itself, where a change stops it.
     kUnchecked,  // host: it is called back in rotation by a check of before
     kNotOurs,    // text: an act changed what belongs to another cluster
     kReplayed,   // text: how an operation rebuilt from the journal differs from the live one; empty when equal
     kCrashed,    // the coordinator died
     kRestarted,
-    kEnded,      // the operation has ended without a record: the journal takes none
+    kOrdered,    // text: a change that is no operation; no record tells of its beginning or end
+    kEnded,      // a change is over, or the operation has ended without a record: the journal takes none
+    kUndone,     // text: a change has ended well, and this is not as it was to be
+    kUnserved,   // during a change, every node that answers is out of rotation
     kLeft,       // text: something of ours is in force though the operation is over
     kNotAtRest,  // text: the runner reported an error
     kFault,      // text

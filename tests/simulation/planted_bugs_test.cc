@@ -1,5 +1,5 @@
-// Each invariant of the checker is seen to fire: on a bug planted in the simulated world, or before the engine. The
-// same run without the bug breaks none.
+// Each invariant of the checker is seen to fire: on a bug planted in the simulated world, or before the engine or
+// another change. The same run without the bug breaks none.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -34,6 +34,7 @@ struct PlantedBug {
   OperationRunner::Decider decide = Decide;
   bool coordinator_comes_back = true;
   bool is_calm = false;  // its trouble is none for the operation
+  SimBugs bugs;
 };
 
 std::function<void(SimWorld*)> At(double seconds, std::function<void(SimWorld*)> what) {
@@ -74,19 +75,24 @@ v1::Action FaultAgain(const SimWorld& world) {
   return again;
 }
 
-// An engine that takes every node for healthy.
-Decision TrustsEverything(const Operation& operation, const ClusterView& view, const OperationInput& input, absl::Time now) {
-  ClusterView healthy = view;
-  for (auto& [name, host] : healthy.nodes) {
+void SeesEverybodyServe(ClusterView* view) {
+  for (auto& [name, host] : view->nodes) {
     for (v1::HttpFact& fact : *host.report.mutable_http()) fact.set_healthy(v1::ANSWER_YES);
   }
-  for (auto& [name, host] : healthy.load_balancers) {
+  for (auto& [name, host] : view->load_balancers) {
     for (v1::LbServerFact& fact : *host.report.mutable_lb_servers()) {
       if (fact.admin_state() != v1::LbServerFact::ADMIN_STATE_READY) continue;
       fact.set_status("UP");
       fact.set_check_status("L7OK");
     }
   }
+}
+
+// An engine that takes every node for healthy.
+Decision TrustsEverything(const Operation& operation, const ClusterView& view, const OperationInput& input,
+                          absl::Time now) {
+  ClusterView healthy = view;
+  SeesEverybodyServe(&healthy);
   return Decide(operation, healthy, input, now);
 }
 
@@ -439,12 +445,123 @@ std::vector<PlantedBug> Bugs() {
   };
 }
 
+// The change takes what it has told a load balancer for done.
+std::function<void(ClusterView*)> SeesNodeIn(v1::LbServerFact::AdminState state) {
+  return [state](ClusterView* view) {
+    for (auto& [host, balancer] : view->load_balancers) {
+      for (v1::LbServerFact& server : *balancer.report.mutable_lb_servers()) {
+        if (server.server() != kSimChangedNode) continue;
+        server.set_admin_state(state);
+        server.set_current_sessions(0);
+        if (state != v1::LbServerFact::ADMIN_STATE_READY) continue;
+        server.set_status("UP");
+        server.set_check_status("L7OK");
+      }
+    }
+  };
+}
+
+void SeesEverythingDone(ClusterView* view) {
+  for (auto& [name, node] : view->nodes) {
+    for (v1::PrimitiveFact& primitive : *node.report.mutable_cib()->mutable_primitives()) {
+      for (v1::MetaAttribute& meta : *primitive.mutable_clone_meta()) {
+        if (meta.name() == "clone-max") meta.set_value("2");
+      }
+    }
+  }
+}
+
+bool TellsNoBalancer(v1::Action* action) { return !action->has_set_lb_server(); }
+
+bool LeavesTheWeight(v1::Action* action) { return action->set_lb_weight().mode() != v1::SetLbWeight::MODE_CONFIGURED; }
+
+// Leases last for hours, and neither the lock nor a weight is given back.
+bool HoldsForHours(v1::Action* action) {
+  const google::protobuf::Duration hours = ToProto(absl::Hours(10));
+  if (action->set_lb_server().has_duration()) *action->mutable_set_lb_server()->mutable_duration() = hours;
+  if (action->set_lb_weight().has_duration()) *action->mutable_set_lb_weight()->mutable_duration() = hours;
+  if (action->has_acquire_lock()) *action->mutable_acquire_lock()->mutable_duration() = hours;
+  if (action->has_renew_lock()) *action->mutable_renew_lock()->mutable_duration() = hours;
+  return !action->has_release_lock() && LeavesTheWeight(action);
+}
+
+bool NamesAnotherBackend(v1::Action* action) {
+  if (action->has_set_lb_server()) action->mutable_set_lb_server()->set_backend(kSimOtherBackend);
+  return true;
+}
+
+PlantedBug In(PlantedBug kind, const std::string& name, const std::string& invariant, SimBugs bugs) {
+  absl::StrAppend(&kind.name, name);
+  kind.invariant = invariant;
+  kind.bugs = std::move(bugs);
+  return kind;
+}
+
+// A kind of change, without a bug so far.
+PlantedBug KindOf(SimChange change) {
+  return {.name = NameOf(change), .set_up = [change](SimSetup* setup) { setup->change = change; }};
+}
+
+PlantedBug KindOf(const std::string& name, SimSetup::Rollout rollout) {
+  return {.name = name, .scenario = v1::SCENARIO_ROLLOUT, .set_up = [rollout](SimSetup* setup) {
+            setup->rollout = rollout;
+            setup->targets = {kFirst};
+          }};
+}
+
+// The same bugs in every kind of change.
+std::vector<PlantedBug> CommonBugs() {
+  std::vector<PlantedBug> kinds = {{.name = "Drill"},
+                                   KindOf("Rollout", SimSetup::Rollout::kForward),
+                                   KindOf("Restart", SimSetup::Rollout::kRestart),
+                                   KindOf("Rollback", SimSetup::Rollout::kBack),
+                                   KindOf("Task", SimSetup::Rollout::kTask),
+                                   KindOf("CatchUp", SimSetup::Rollout::kCatchUp)};
+  for (const SimChange change : kSimChanges) kinds.push_back(KindOf(change));
+  std::vector<PlantedBug> bugs;
+  for (const PlantedBug& kind : kinds) {
+    bugs.push_back(In(kind, "SendsWithoutARecord", "record-first", {.forgets_actions = true}));
+    bugs.push_back(In(kind, "StandsStill", "ends", {.stands_still = true}));
+    // A node that catches up has no clients, and no load balancer is told of it.
+    if (kind.name != "CatchUp") {
+      bugs.push_back(In(kind, "NamesAnotherBackend", "not-ours", {.tamper = NamesAnotherBackend}));
+    }
+    // These two take no lease.
+    if (kind.name == NameOf(SimChange::kRestore) || kind.name == NameOf(SimChange::kEndAll)) continue;
+    bugs.push_back(In(kind, "LeaseNeverEnds", "left-over", {.tamper = HoldsForHours}));
+  }
+  return bugs;
+}
+
+std::vector<PlantedBug> ChangeBugs() {
+  const SimBugs believes_out = {.see = SeesNodeIn(v1::LbServerFact::ADMIN_STATE_MAINT), .tamper = TellsNoBalancer};
+  const SimBugs believes_back = {.see = SeesNodeIn(v1::LbServerFact::ADMIN_STATE_READY), .tamper = TellsNoBalancer};
+  PlantedBug dying_drain = KindOf(SimChange::kDrain);
+  dying_drain.trouble = [](SimWorld* world) { world->KillAtAppend(3, /*before=*/false, absl::ZeroDuration()); };
+  PlantedBug last_drain = KindOf(SimChange::kDrain);
+  last_drain.trouble = [](SimWorld* world) {
+    for (const char* const node : {"node-01", "node-02"}) world->cluster().BreakHttp(node, absl::Minutes(40));
+  };
+  return {
+      In(KindOf(SimChange::kApply), "BelievesThatItIsDrained", "drained-first", believes_out),
+      In(KindOf(SimChange::kApply), "BelievesThatItIsDone", "true-success", {.see = SeesEverythingDone}),
+      In(dying_drain, "DiesAndItsLeaseNeverEnds", "left-over", {.tamper = HoldsForHours}),
+      In(last_drain, "BelievesThatOthersServe", "served", {.see = SeesEverybodyServe}),
+      In(KindOf(SimChange::kDrain), "BelievesThatItIsOut", "true-success", believes_out),
+      In(KindOf(SimChange::kShift), "LeavesTheWeight", "true-success", {.tamper = LeavesTheWeight}),
+      In(KindOf(SimChange::kRestore), "BelievesThatItIsBack", "true-success", believes_back),
+      In(KindOf(SimChange::kReconcile), "BelievesThatItIsOut", "true-success", believes_out),
+      In(KindOf(SimChange::kEndAll), "BelievesThatItIsUndone", "true-success", {.tamper = TellsNoBalancer}),
+  };
+}
+
 std::vector<std::string> RunWith(const PlantedBug& bug, bool planted, std::string* transcript) {
   SimSetup setup;
   setup.scenario = bug.scenario;
   setup.coordinator_comes_back = bug.coordinator_comes_back;
   bug.set_up(&setup);
   if (planted) setup.decide = bug.decide;
+  if (planted) setup.bugs = bug.bugs;
   SimWorld world(setup);
   bug.trouble(&world);
   if (planted) bug.plant(&world);
@@ -476,8 +593,11 @@ TEST_P(PlantedBugs, IsSilentWithoutIt) {
   EXPECT_TRUE(violations.empty()) << absl::StrJoin(violations, "\n") << "\n" << transcript;
 }
 
-INSTANTIATE_TEST_SUITE_P(All, PlantedBugs, testing::ValuesIn(Bugs()),
-                         [](const testing::TestParamInfo<PlantedBug>& bug) { return bug.param.name; });
+std::string NameOfBug(const testing::TestParamInfo<PlantedBug>& bug) { return bug.param.name; }
+
+INSTANTIATE_TEST_SUITE_P(All, PlantedBugs, testing::ValuesIn(Bugs()), NameOfBug);
+INSTANTIATE_TEST_SUITE_P(EveryKind, PlantedBugs, testing::ValuesIn(CommonBugs()), NameOfBug);
+INSTANTIATE_TEST_SUITE_P(Changes, PlantedBugs, testing::ValuesIn(ChangeBugs()), NameOfBug);
 
 }  // namespace
 }  // namespace jettyfleet

@@ -224,6 +224,11 @@ void SimBalancer::Release(const std::string& name, bool until_checked) {
   if (on_changed) on_changed();
 }
 
+void SimBalancer::LoseStates() {
+  for (auto& [name, server] : servers_) SetState(&server, v1::LbServerFact::ADMIN_STATE_READY);
+  if (on_changed) on_changed();
+}
+
 bool SimBalancer::InRotation(const std::string& name) const {
   const auto server = servers_.find(name);
   return server != servers_.end() && server->second.state == v1::LbServerFact::ADMIN_STATE_READY &&

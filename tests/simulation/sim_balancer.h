@@ -50,6 +50,9 @@ class SimBalancer {
   // By its timer, or by an agent that hears nobody: others serve until HAProxy's check has passed, if there are any.
   void EndLease(const std::string& server);
 
+  // As by a restart of HAProxy without its state file: every server is ready, and the leases stay.
+  void LoseStates();
+
   // Of one server, on a lease of its own; all have 100 otherwise.
   absl::Time SetWeight(const std::string& server, uint32_t weight, const std::string& lease_id,
                        const std::string& operation_id, absl::Duration duration);

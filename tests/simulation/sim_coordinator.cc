@@ -16,6 +16,14 @@ namespace {
 constexpr absl::Duration kProbeInterval = absl::Milliseconds(250);
 constexpr absl::Duration kTrafficEnds = absl::Milliseconds(400);
 constexpr absl::Duration kObserveTimeout = absl::Seconds(10);
+constexpr absl::Duration kChangeTick = absl::Milliseconds(100);
+
+WalkAnswer KeptSession(const WalkOrder& order) {
+  WalkAnswer answer;
+  answer.requests = answer.kept = answer.counted = order.requests;
+  for (uint32_t i = 0; i < order.requests; ++i) answer.nodes.push_back(order.urls[i % order.urls.size()]);
+  return answer;
+}
 
 bool Covers(const v1::Observe& under_way, const v1::Observe& wanted) {
   return under_way.cluster() >= wanted.cluster() && under_way.cib() >= wanted.cib() &&
@@ -73,6 +81,63 @@ absl::Status SimCoordinator::Resume() {
   return status;
 }
 
+void SimCoordinator::BeginChange(const std::string& id, std::unique_ptr<ChangeRun> run, ChangeEnded ended) {
+  running_ = {};
+  running_.change = std::make_unique<Change>(ActBook{id, kSimCluster, "operator test", "patch night"}, std::move(run));
+  running_.outlet =
+      std::make_unique<ChangeOutlet>(kSimCluster, id, *journal_, *this, [this](const TrafficCommand& command) {
+        if (command.kind == TrafficCommand::kStart) input_.traffic = {};  // new clients
+        Traffic(command);
+      });
+  running_.ended = std::move(ended);
+  // By then everybody has connected, and has answered also where messages are late.
+  events_->After(absl::Seconds(2), [this] {
+    v1::Observe all;
+    all.set_cluster(true);
+    all.set_cib(true);
+    all.set_units(true);
+    all.set_http(true);
+    all.set_lb_servers(true);
+    running_.change->BeginAt(clock_.WallNow());
+    for (const auto& [host, agent] : *agents_) Observe(host, all);
+    events_->After(absl::Seconds(8), [this] { StepChange(); });
+  });
+}
+
+void SimCoordinator::StepChange() {
+  if (dead_ || bugs.stands_still) return;
+  const ChangeInput input{running_.outlet->TakeAnswers(), running_.unsent, std::exchange(running_.walked, std::nullopt),
+                          input_.traffic};
+  const ChangeDecision decided = running_.change->Step(Seen(), input, clock_.WallNow());
+  running_.unsent = running_.outlet->CarryOut(decided);
+  if (decided.walk.has_value()) {
+    events_->After(absl::Milliseconds(200), [this, order = *decided.walk] { running_.walked = KeptSession(order); });
+  }
+  for (const v1::RouteProgress& line : decided.said) {
+    running_.lock_given_up |= line.step() == "unlock" && line.state() == v1::RouteProgress::STATE_FAILED;
+  }
+  if (!decided.ended.has_value() || dead_) return events_->After(kChangeTick, [this] { StepChange(); });
+  const ChangeEnded ended = std::move(running_.ended);  // it may begin the next change
+  ended(*decided.ended, running_.lock_given_up);
+}
+
+const ClusterView& SimCoordinator::Seen() {
+  if (bugs.see == nullptr) return view();
+  believed_ = view();
+  bugs.see(&believed_);
+  return believed_;
+}
+
+void SimCoordinator::Deliver(SimAgent* agent, const v1::Action& action) {
+  v1::CoordinatorMessage message;
+  *message.mutable_action() = action;
+  if (bugs.tamper == nullptr || bugs.tamper(message.mutable_action())) return agent->Receive(message);
+  v1::AgentMessage done;
+  done.mutable_result()->set_action_id(action.id());
+  done.mutable_result()->set_outcome(v1::ActionResult::OUTCOME_DONE);
+  events_->After(absl::Milliseconds(10), [this, agent, done] { OnMessage(agent->host(), done); });
+}
+
 void SimCoordinator::Abort(const std::string& who_why) {
   if (runner_ == nullptr || dead_) return;
   input_.aborted_by = who_why;
@@ -95,9 +160,9 @@ void SimCoordinator::Dirty() {
 }
 
 void SimCoordinator::Step() {
-  if (dead_ || runner_ == nullptr || runner_->ended()) return;
+  if (dead_ || runner_ == nullptr || runner_->ended() || bugs.stands_still) return;
   stepped_at_ = events_->WallNow();
-  const absl::Status status = runner_->Step(view(), input_);
+  const absl::Status status = runner_->Step(Seen(), input_);
   if (!status.ok() && !dead_)
     history_->Add(events_->WallNow(), HistoryEvent::kNotAtRest, std::string(status.message()));
 }
@@ -119,9 +184,7 @@ void SimCoordinator::Send(const SendAction& action) {
   const auto agent = agents_->find(action.host);
   if (agent != agents_->end() && agent->second->connected()) {
     acting_[action.action.id()] = action.host;
-    v1::CoordinatorMessage message;
-    *message.mutable_action() = action.action;
-    agent->second->Receive(message);
+    Deliver(agent->second.get(), action.action);
   }
   if (dies_after_sends.has_value() && --*dies_after_sends <= 0) Die();
 }
@@ -146,11 +209,12 @@ void SimCoordinator::Observe(const std::string& /*cluster*/, const std::string& 
 
 bool SimCoordinator::Ask(const std::string& /*cluster*/, const std::string& host, const v1::Action& action,
                          absl::Duration patience, Answered done) {
-  const auto agent = agents_->find(host);
-  if (dead_ || agent == agents_->end() || !agent->second->connected()) return false;
+  if (dead_) return false;
   HistoryEvent& event = history_->Add(events_->WallNow(), HistoryEvent::kSent);
   event.action = action;
   event.host = host;
+  const auto agent = agents_->find(host);
+  if (agent == agents_->end() || !agent->second->connected()) return false;
   questions_[action.id()] = {host, std::move(done)};
   events_->After(patience, [this, id = action.id()] {
     v1::ActionResult late;
@@ -158,9 +222,7 @@ bool SimCoordinator::Ask(const std::string& /*cluster*/, const std::string& host
     late.set_outcome(v1::ActionResult::OUTCOME_TIMED_OUT);
     if (!dead_) Answer(late);
   });
-  v1::CoordinatorMessage message;
-  *message.mutable_action() = action;
-  agent->second->Receive(message);
+  Deliver(agent->second.get(), action);
   return true;
 }
 

@@ -1,8 +1,9 @@
-// The coordinator's process with the real registry, runner and engine in it: it can die at any durable boundary, and
-// then nothing that it still does has an effect.
+// The coordinator's process with the real registry, runner, engine and changes in it: it can die at any durable
+// boundary, and then nothing that it still does has an effect.
 #ifndef JETTYFLEET_TESTS_SIMULATION_SIM_COORDINATOR_H_
 #define JETTYFLEET_TESTS_SIMULATION_SIM_COORDINATOR_H_
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -10,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/change/change.h"
 #include "coordinator/core/steady_clock.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/server/agent/agents.h"
@@ -25,6 +27,14 @@ namespace jettyfleet {
 inline constexpr char kSimCluster[] = "sim";
 inline constexpr char kSimCoordinator[] = "coordinator-uuid";
 
+// Bugs that can be planted in an operation and in every other kind of change alike.
+struct SimBugs {
+  std::function<void(ClusterView* view)> see;      // what it is led to believe
+  std::function<bool(v1::Action* action)> tamper;  // on its way; false: it is called done, and nobody has done it
+  bool forgets_actions = false;                    // the journal says that it has kept them, and has not
+  bool stands_still = false;                       // nothing is decided
+};
+
 class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents {
  public:
   SimCoordinator(EventQueue* events, const Clock* clock, History* history, MemoryJournal* journal,
@@ -35,6 +45,10 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   // Starts a drill, or takes up what the journal has unfinished.
   absl::Status Begin(const std::string& operation_id, const v1::DrillSpec& spec);
   absl::Status Resume();
+  // Has every host look, and then drives a change that is no operation. `ended` is also told whether the change has
+  // said that it could not release its lock.
+  using ChangeEnded = std::function<void(const absl::Status& status, bool lock_given_up)>;
+  void BeginChange(const std::string& id, std::unique_ptr<ChangeRun> run, ChangeEnded ended);
   void Abort(const std::string& who_why);
   void Pause(bool pause);
   // It looks at its clock every quarter of a second.
@@ -55,7 +69,7 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   void Traffic(const TrafficCommand& command) override;
   void WakeAt(const std::string& operation_id, absl::Time time) override;
 
-  // For applies and changes of the load balancers, which are driven from outside.
+  // For the changes.
   bool Ask(const std::string& cluster, const std::string& host, const v1::Action& action, absl::Duration patience,
            Answered done) override;
   void Observe(const std::string& cluster, const std::string& host, v1::Observe observe) override;
@@ -70,6 +84,7 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   absl::Duration decision_time = absl::ZeroDuration();
   // For planting a bug: sends every action twice as another one, without a record.
   bool sends_unrecorded = false;
+  SimBugs bugs;
 
  private:
   struct Observing {
@@ -82,6 +97,11 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   void Answer(const v1::ActionResult& result);
   void Dirty();
   void Step();
+  void StepChange();
+  // The view, as a planted bug has it.
+  const ClusterView& Seen();
+  // Hands the action to its agent, as a planted bug lets it.
+  void Deliver(SimAgent* agent, const v1::Action& action);
   void Probe();
 
   EventQueue* const events_;
@@ -107,6 +127,16 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
     Answered done;
   };
   std::map<std::string, Question> questions_;  // by action id
+  ClusterView believed_;
+  struct RunningChange {
+    std::unique_ptr<Change> change;
+    std::unique_ptr<ChangeOutlet> outlet;
+    ChangeEnded ended;
+    absl::Status unsent;
+    std::optional<WalkAnswer> walked;
+    bool lock_given_up = false;
+  };
+  RunningChange running_;
 };
 
 // Compares all that an operation holds, as text.

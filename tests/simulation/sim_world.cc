@@ -21,6 +21,9 @@ namespace {
 constexpr absl::Duration kLongestRun = absl::Hours(3);
 // After the end of an operation, or of all who could end it, everything of ours is over by then.
 constexpr absl::Duration kAllLeasesOver = absl::Minutes(5);
+// The same two of a change. Its longest lease is 30 minutes, where a shift has failed.
+constexpr absl::Duration kLongestChangeRun = absl::Minutes(40);
+constexpr absl::Duration kChangeLeasesOver = absl::Minutes(35);
 // From a release's end of its unit on, until its operator has looked and takes back a rollout that had passed.
 constexpr absl::Duration kOperatorLooks = absl::Seconds(15);
 // A disk that is full longer than this stays full.
@@ -74,6 +77,7 @@ v1::ClusterDescription Describe(const SimCluster& cluster, const SimSetup& setup
   for (std::size_t i = 0; i < setup.others.size(); ++i) DescribeOther(cluster, setup, i, &description);
   description.mutable_traffic()->set_url("http://lb-01/");
   description.mutable_traffic()->set_requests_per_second(4);  // SimCoordinator's
+  if (setup.change.has_value()) DescribeForChanges(&description);
   return description;
 }
 
@@ -190,7 +194,9 @@ SimWorld::SimWorld(const SimSetup& setup)
       cluster_(&events_, &chance_, setup.nodes, setup.clone_max),
       balancer_(&events_, &chance_, &cluster_),
       description_(Describe(cluster_, setup)),
-      spec_(DrillOf(setup, description_)) {
+      spec_(DrillOf(setup, description_)),
+      drains_first_(setup.change.has_value() && FollowsADrain(*setup.change)) {
+  cluster_.tells_configuration = setup.change.has_value();
   balancer_.clock.since = Start();
   balancer_.check_interval = setup.check_interval;
   balancer_.fall = setup.fall;
@@ -206,7 +212,7 @@ SimWorld::SimWorld(const SimSetup& setup)
   }
   for (const auto& [name, node] : cluster_.nodes()) AddAgent(name);
   AddAgent(kSimBalancer);
-  cluster_.on_unit_changed = [this](const std::string& node) { agents_.at(node)->OnUnitChanged(); };
+  cluster_.on_unit_changed = [this](const std::string& node) { OnUnitChanged(node); };
   cluster_.on_cib_changed = [this](const std::string& node) { agents_.at(node)->OnCibChanged(); };
   cluster_.on_power = [this](const std::string& node, bool on) {
     history_.Add(events_.WallNow(), HistoryEvent::kFault, absl::StrCat(node, on ? " boots" : " loses its power"));
@@ -269,8 +275,22 @@ void SimWorld::RemoveNode(const std::string& node, bool agent_too) {
   if (agent_too) agents_.at(node)->BreakStream(kLongestRun);
 }
 
-void SimWorld::OnDurable(const std::vector<v1::JournalRecord>& records) {
+void SimWorld::OnUnitChanged(const std::string& node) {
+  agents_.at(node)->OnUnitChanged();
+  // Drills stop instances under their clients on purpose.
+  if (!setup_.change.has_value() || cluster_.node(node).unit != SimCluster::Unit::kStopping) return;
+  HistoryEvent& event = history_.Add(events_.WallNow(), HistoryEvent::kStopped, kSimResource);
+  event.host = node;
+  event.nodes = {node};
+  event.spared = !balancer_.InRotation(node);
+}
+
+void SimWorld::OnDurable(std::span<const v1::JournalRecord> records) {
   ++appends_;
+  if (coordinator().bugs.forgets_actions && records.back().has_action_issued()) {
+    journal_.ForgetLast();
+    records = records.first(records.size() - 1);
+  }
   for (const v1::JournalRecord& record : records) {
     HistoryEvent& event = history_.Add(events_.WallNow(), HistoryEvent::kDurable);
     event.record = record;
@@ -403,6 +423,7 @@ void SimWorld::CheckNodesLeft(const std::string& when, bool records_too, const s
   const auto left = [&](const std::string& node, const std::string& what) {
     history_.Add(events_.WallNow(), HistoryEvent::kLeft, absl::StrCat(node, " ", what, " ", when));
   };
+  if (balancer_.HasWeights()) left(kSimBalancer, "has a weight of ours");
   for (const Other& other : others_) {
     for (const auto& [name, node] : cluster_.nodes()) {
       if (!other.backend->IsReady(name) && kept_out.count(name) == 0) left(name, absl::StrCat("is out of the rotation of ", other.application->name()));
@@ -466,6 +487,14 @@ void SimWorld::OnChanged() {
     history_.Add(events_.WallNow(), HistoryEvent::kServing, served).host = name;
     serving_[name] = served;
   }
+  if (!setup_.change.has_value()) return;
+  bool is_served = false;
+  bool could_be = false;
+  for (const auto& [name, node] : cluster_.nodes()) {
+    could_be |= cluster_.Serves(name) && !balancer_.IsReady(name);
+    is_served |= cluster_.Serves(name) && balancer_.IsReady(name);
+  }
+  if (could_be && !is_served) history_.Add(events_.WallNow(), HistoryEvent::kUnserved);
 }
 
 void SimWorld::StartCoordinator() {
@@ -473,6 +502,7 @@ void SimWorld::StartCoordinator() {
                                                            &balancer_, description_, ++epoch_, setup_.coordinator_node,
                                                            setup_.decide));
   coordinator().decision_time = setup_.decision_time;
+  if (!drains_first_) coordinator().bugs = setup_.bugs;
   const absl::Status status = coordinator().Resume();
   if (!status.ok()) history_.Add(events_.WallNow(), HistoryEvent::kNotAtRest, std::string(status.message()));
   for (const auto& [name, agent] : agents_) agent->SetPeer(&coordinator());
@@ -487,7 +517,14 @@ void SimWorld::Bury(absl::Duration down) {
     burying_ = false;
     history_.Add(events_.WallNow(), HistoryEvent::kRestarted);
     StartCoordinator();
+    if (setup_.change.has_value()) BeginChange();
   });
+}
+
+void SimWorld::BuryIfDead() {
+  if (!coordinator().dead() || burying_) return;
+  Bury(death_.has_value() ? death_->down : absl::Seconds(2));
+  death_.reset();
 }
 
 void SimWorld::KillCoordinator(absl::Duration down) {
@@ -544,7 +581,40 @@ v1::OperationState SimWorld::OutcomeOf(const std::string& operation_id) const {
   return v1::OPERATION_STATE_RUNNING;
 }
 
-void SimWorld::Run() {
+void SimWorld::BeginChange() {
+  const SimChange change = drains_first_ ? SimChange::kDrain : *setup_.change;
+  history_.Add(events_.WallNow(), HistoryEvent::kOrdered, NameOf(change));
+  coordinator().BeginChange(
+      absl::StrCat(kSimOperation, drains_first_ ? "-drain" : ""), MakeRun(change, description_, &restored_),
+      [this](const absl::Status& status, bool lock_given_up) { EndChange(status, lock_given_up); });
+}
+
+void SimWorld::EndChange(const absl::Status& status, bool lock_given_up) {
+  if (drains_first_ && status.ok()) {
+    drains_first_ = false;
+    coordinator().bugs = setup_.bugs;
+    if (setup_.change == SimChange::kReconcile) balancer_.LoseStates();
+    return BeginChange();
+  }
+  change_ended_ = status;
+  if (!status.ok()) return;
+  for (const std::string& undone : LeftUndone(*setup_.change, cluster_, balancer_, lock_given_up, restored_)) {
+    history_.Add(events_.WallNow(), HistoryEvent::kUndone, undone);
+  }
+}
+
+void SimWorld::RunChange() {
+  if (setup_.change != SimChange::kApply) setup_.coordinator_comes_back = false;
+  BeginChange();
+  const auto is_over = [this] { return change_ended_.has_value() || (burying_ && !setup_.coordinator_comes_back); };
+  while (!is_over() && events_.RunNext(Start() + kLongestChangeRun)) BuryIfDead();
+  if (is_over()) history_.Add(events_.WallNow(), HistoryEvent::kEnded);
+  // What is in force has to end without a coordinator.
+  setup_.coordinator_comes_back = false;
+  KillCoordinator(absl::ZeroDuration());
+}
+
+void SimWorld::RunOperation() {
   const bool one_is_off = !setup_.off_node.empty();
   if (one_is_off) CrashNode(setup_.off_node, setup_.off_for);
   events_.After(absl::Seconds(one_is_off ? 25 : 2), [this] {
@@ -556,10 +626,7 @@ void SimWorld::Run() {
   });
   absl::Time unwritten_since = absl::InfiniteFuture();
   while (events_.RunNext(Start() + kLongestRun)) {
-    if (coordinator().dead() && !burying_) {
-      Bury(death_.has_value() ? death_->down : absl::Seconds(2));
-      death_.reset();
-    }
+    BuryIfDead();
     // A disk that stays full takes no end; nothing of ours may be in force all the same.
     if (!HasEndedUnwritten()) {
       unwritten_since = absl::InfiniteFuture();
@@ -574,8 +641,12 @@ void SimWorld::Run() {
     if (never_began_ || (burying_ && !setup_.coordinator_comes_back) || (has_ended_ && !TakesBack())) break;
   }
   if (has_ended_) CheckReplay();
+}
+
+void SimWorld::Run() {
+  setup_.change.has_value() ? RunChange() : RunOperation();
   // Whoever is still alive goes on; what ends by itself ends.
-  const absl::Time quiet = events_.WallNow() + kAllLeasesOver;
+  const absl::Time quiet = events_.WallNow() + (setup_.change.has_value() ? kChangeLeasesOver : kAllLeasesOver);
   while (events_.RunNext(quiet)) {
   }
   CheckLeftOver("long after", /*lock_too=*/true, /*kept_out=*/{});

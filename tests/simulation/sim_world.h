@@ -1,5 +1,5 @@
 // One run: a cluster, its agents, a load balancer, a coordinator that dies and comes back, and a seed's share of
-// trouble. Everything that happens goes into a history.
+// trouble. An operation runs in it, or another change of the cluster. Everything that happens goes into a history.
 #ifndef JETTYFLEET_TESTS_SIMULATION_SIM_WORLD_H_
 #define JETTYFLEET_TESTS_SIMULATION_SIM_WORLD_H_
 
@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@
 #include "tests/simulation/sim_agent.h"
 #include "tests/simulation/sim_application.h"
 #include "tests/simulation/sim_balancer.h"
+#include "tests/simulation/sim_changes.h"
 #include "tests/simulation/sim_cluster.h"
 #include "tests/simulation/sim_coordinator.h"
 #include "tests/testing/journal/memory_journal.h"
@@ -65,13 +67,18 @@ struct SimSetup {
   bool coordinator_comes_back = true;
   // Another one than the engine's plants a bug in it.
   OperationRunner::Decider decide = Decide;
+  // In place of an operation. Another coordinator goes on with an apply; the other changes end with theirs.
+  std::optional<SimChange> change;
+  // Not in the drain that a change follows.
+  SimBugs bugs;
 };
 
 class SimWorld {
  public:
   explicit SimWorld(const SimSetup& setup);
 
-  // Runs the drill until it has ended and everything of ours must be over, or until nobody is left to end it.
+  // Runs the operation or the change until it has ended, or nobody is left to end it, and then until everything of ours
+  // must be over.
   void Run();
 
   // The scenario's time begins here; faults are timed from it.
@@ -98,6 +105,11 @@ class SimWorld {
   // running: there was none.
   v1::OperationState rollback_outcome() const { return OutcomeOf(FollowingRollbackId(kSimOperation)); }
 
+  // Of SimSetup::change, or of the drain before it where that went wrong; nullopt: it has not ended.
+  const std::optional<absl::Status>& change_ended() const { return change_ended_; }
+  // Durable boundaries that the run has passed.
+  int appends() const { return appends_; }
+
   // Faults.
   void KillCoordinator(absl::Duration down);
   // At the `count`th append from now on: before or after the batch is durable.
@@ -119,7 +131,13 @@ class SimWorld {
   void AddAgent(const std::string& host);
   void AddApplication(int nodes);
   v1::OperationState OutcomeOf(const std::string& operation_id) const;
+  void RunOperation();
+  void RunChange();
+  void BeginChange();
+  void EndChange(const absl::Status& status, bool lock_given_up);
+  void OnUnitChanged(const std::string& node);
   void StartCoordinator();
+  void BuryIfDead();
   void Bury(absl::Duration down);
   void OnChanged();
   // The same of the further applications; `down`: nodes that are down by our hand.
@@ -133,7 +151,7 @@ class SimWorld {
   void CheckLeftOver(const std::string& when, bool lock_too, const std::set<std::string>& kept_out);
   void CheckNodesLeft(const std::string& when, bool records_too, const std::set<std::string>& kept_out);
   bool HasEndedUnwritten();
-  void OnDurable(const std::vector<v1::JournalRecord>& records);
+  void OnDurable(std::span<const v1::JournalRecord> records);
 
   SimSetup setup_;
   EventQueue events_;
@@ -155,6 +173,9 @@ class SimWorld {
   std::vector<std::unique_ptr<SimCoordinator>> coordinators_;
   v1::ClusterDescription description_;
   v1::DrillSpec spec_;
+  bool drains_first_ = false;  // the drain that the change follows has not ended
+  std::optional<absl::Status> change_ended_;
+  v1::RestoreResponse restored_;
   uint64_t epoch_ = 0;
   int appends_ = 0;
   bool burying_ = false;

@@ -197,6 +197,12 @@ std::string DescribeEvent(const HistoryEvent& event) {
       return absl::StrCat("fault    ", event.text, " is in force on ", event.host);
     case HistoryEvent::kLifted:
       return absl::StrCat("fault    ", event.text, " is over on ", event.host);
+    case HistoryEvent::kOrdered:
+      return absl::StrCat("ordered  ", event.text);
+    case HistoryEvent::kUndone:
+      return absl::StrCat("UNDONE   ", event.text);
+    case HistoryEvent::kUnserved:
+      return "UNSERVED every node that answers is out of rotation";
     case HistoryEvent::kEnded:
       return "ended    without a record";
     case HistoryEvent::kDown:
