@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/verify/readiness.h"
@@ -35,22 +34,23 @@ const DrainLimits kDrainLimits = {absl::Minutes(6), absl::Seconds(30), absl::Sec
 constexpr int kMostUnknownOutcomes = 5;
 constexpr std::size_t kMostSteps = 200;
 
+bool IsAtRest(const v1::ClusterFact& cluster, absl::Duration waited) {
+  return cluster.idle() == v1::ANSWER_YES || (waited >= kBusyWithFailures && HasFailures(cluster));
+}
+
 // Failures on members without an instance, of the resources that have too few, while the cluster is idle; as it was
 // seen at `since` or later. Empty: there are none.
 std::string GivenUp(const v1::ClusterDescription& description, const std::set<std::string>& too_few,
                     const ClusterView& view, absl::Time since) {
-  const std::string dc = QuorateDc(view);
-  if (dc.empty() || view.nodes.at(dc).fresh.cluster < since) return "";
-  const v1::ClusterFact& cluster = view.nodes.at(dc).report.cluster();
+  const HostView* const dc = DcView(view);
+  if (dc == nullptr || dc->fresh.cluster < since) return "";
+  const v1::ClusterFact& cluster = dc->report.cluster();
   if (cluster.idle() != v1::ANSWER_YES) return "";
   std::string failures;
   for (const v1::ResourceDescription& resource : description.resources()) {
     if (!too_few.contains(resource.name())) continue;
     const std::set<std::string> started = StartedOn(cluster, resource);
-    std::set<std::string> primitives;
-    for (const v1::InstanceFact* const instance : InstancesOf(cluster, resource)) {
-      primitives.insert(PrimitiveOf(instance->resource()));
-    }
+    const std::set<std::string> primitives = PrimitivesOf(cluster, resource);
     for (const v1::ClusterNodeFact& node : cluster.nodes()) {
       if (!node.online() || node.standby() || started.contains(node.name())) continue;
       for (const std::string& primitive : primitives) failures += FailureOn(view, primitive, node.name());
@@ -161,7 +161,7 @@ void ApplyRun::Gate(ChangeTurn* turn) {
       missing = absl::StrCat("the DC ", dc, " does not answer");
     } else if (!host.report.cib().error().empty()) {
       missing = absl::StrCat("the CIB cannot be read on ", dc, ": ", host.report.cib().error());
-    } else if (busy && (turn->now - phase_began_ < kBusyWithFailures || !HasFailures(cluster))) {
+    } else if (!IsAtRest(cluster, turn->now - phase_began_)) {
       missing = absl::StrCat("the cluster is in transition (", cluster.dc_state(), " on ", dc, ")");
     } else if (cluster.maintenance_mode()) {
       missing = "the cluster is in maintenance mode; run 'pcs property set maintenance-mode=false'";
@@ -195,15 +195,7 @@ void ApplyRun::Lock(ChangeTurn* turn) {
     if (lock.held && NextForLock(lock, {}, turn->now) == LockMove::kNone) return Enter(Phase::kPlan, turn->now);
     const std::string dc = QuorateDc(turn->view);
     if (dc.empty()) return Enter(Phase::kGate, turn->now);
-    v1::Action action;
-    if (!lock.held) {
-      action.mutable_acquire_lock()->set_holder(turn->view.coordinator_uuid);
-      *action.mutable_acquire_lock()->mutable_duration() = ToProto(kApplyLock);
-    } else {
-      action.mutable_renew_lock()->set_holder(turn->view.coordinator_uuid);
-      *action.mutable_renew_lock()->mutable_duration() = ToProto(kApplyLock);
-    }
-    if (Tell(dc, action, turn)) lock_tried_ = true;
+    if (Tell(dc, LockRequest(turn->view, /*renews=*/lock.held, kApplyLock), turn)) lock_tried_ = true;
     return;
   }
   if (WasNotSent(turn)) return;
@@ -241,8 +233,7 @@ void ApplyRun::MakeNextStep(ChangeTurn* turn) {
   const v1::ClusterFact& cluster = host.report.cluster();
   const bool seen =
       host.fresh.cib >= phase_began_ && host.fresh.cluster >= phase_began_ && host.report.cib().error().empty();
-  const bool at_rest =
-      cluster.idle() == v1::ANSWER_YES || (turn->now - phase_began_ >= kBusyWithFailures && HasFailures(cluster));
+  const bool at_rest = IsAtRest(cluster, turn->now - phase_began_);
   if (!seen || !at_rest) {
     AskDc(host, turn);
     if (turn->now - phase_began_ > kRestDeadline) {
@@ -326,11 +317,8 @@ absl::Status ApplyRun::AskForPredictions(const std::vector<PlanStep>& steps, con
 }
 
 void ApplyRun::TakePredictions(ChangeTurn* turn) {
-  const auto& answers = turn->input.answers;
-  const auto result = std::find_if(answers.begin(), answers.end(), [this](const v1::ActionResult& answer) {
-    return answer.action_id() == pending_look_;
-  });
-  if (pending_look_.empty() || result == answers.end()) return;
+  const v1::ActionResult* const result = FindBy(turn->input.answers, &v1::ActionResult::action_id, pending_look_);
+  if (pending_look_.empty() || result == nullptr) return;
   pending_look_.clear();
   if (result->outcome() != v1::ActionResult::OUTCOME_DONE && result->predictions_size() == 0) {
     // Elsewhere it is asked for again when it is needed.
@@ -439,8 +427,7 @@ void ApplyRun::Settle(ChangeTurn* turn) {
   const auto acted = turn->view.nodes.find(step_.host);
   const bool seen = host.fresh.cluster >= phase_began_ && host.fresh.cib >= phase_began_ &&
                     (acted == turn->view.nodes.end() || acted->second.fresh.units >= phase_began_);
-  const bool at_rest =
-      cluster.idle() == v1::ANSWER_YES || (turn->now - phase_began_ >= kBusyWithFailures && HasFailures(cluster));
+  const bool at_rest = IsAtRest(cluster, turn->now - phase_began_);
   if (acted != turn->view.nodes.end()) {
     turn->Ask(acted->second, Reach::Fact::kUnits, absl::InfiniteDuration(), phase_began_);
   }

@@ -67,12 +67,6 @@ void ChangeTurn::EndStep(const std::string& step, const std::string& problem) {
   ended->set_failed(!problem.empty());
 }
 
-void ChangeTurn::LookAtServers(absl::Duration age, absl::Time since) {
-  for (const auto& [name, host] : view.load_balancers) {
-    if (host.connected) Ask(host, Fact::kLbServers, age, since);
-  }
-}
-
 absl::Status ChangeRun::Aborted() const { return absl::InternalError(absl::StrCat("aborted by ", aborted_by_)); }
 
 void Change::Note(const Decision& decision) {

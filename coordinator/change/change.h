@@ -60,8 +60,6 @@ class ChangeTurn : public Reach {
   absl::Status Look(const std::string& host, v1::Action action);
   void EndStep(const std::string& step, const std::string& problem);
   void Traffic(TrafficCommand::Kind kind) { decision_.traffic.push_back({kind, ""}); }
-  // Ask for every load balancer's servers.
-  void LookAtServers(absl::Duration age, absl::Time since = absl::InfinitePast());
 };
 
 // One kind of change. Driven by Step; it decides nothing anywhere else, and waits by observing.

@@ -39,8 +39,8 @@ void NodeDrain::BeginList(AdminState state, ChangeTurn* turn) {
   for (const ServerRef& server : ServersOf(turn->view, node_)) {
     // Back from maint to drain would let clients in again.
     const bool further = server.fact != nullptr && server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
-    steps.push_back(SetServerStep(server, further ? v1::LbServerFact::ADMIN_STATE_MAINT : state,
-                                  ServerLeaseId(turn->book.id, turn->view, server.Name())));
+    steps.push_back(
+        SetServerStep(server, further ? v1::LbServerFact::ADMIN_STATE_MAINT : state, turn->book.id, turn->view));
     *steps.back().action.mutable_set_lb_server()->mutable_duration() = ToProto(began_ + limits_.lease - turn->now);
   }
   list_.emplace(std::move(steps), limits_.with_consent);
@@ -125,8 +125,7 @@ void NodeDrain::BeginGiveBack(bool until_checked, ChangeTurn* turn) {
   Enter(Phase::kGiveBack, turn->now);
   for (std::size_t i = 0; i < servers.size() && i < told; ++i) {
     if (held_by_others_.contains(servers[i].Name())) continue;
-    back_.push_back(SetServerStep(servers[i], v1::LbServerFact::ADMIN_STATE_READY,
-                                  ServerLeaseId(turn->book.id, turn->view, servers[i].Name())));
+    back_.push_back(SetServerStep(servers[i], v1::LbServerFact::ADMIN_STATE_READY, turn->book.id, turn->view));
     back_.back().what = absl::StrCat(servers[i].Name(), ": ready again");
     back_.back().action.mutable_set_lb_server()->set_until_checked(until_checked);
   }

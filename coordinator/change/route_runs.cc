@@ -79,8 +79,7 @@ std::optional<absl::Status> RestoreRun::AwaitAnswer(ChangeTurn* turn) {
   turn->Say(v1::RouteProgress::STATE_DONE, absl::StrCat(node_, " answers by itself"), "");
   std::vector<RouteStep> steps;
   for (const ServerRef& server : ServersOf(turn->view, node_)) {
-    steps.push_back(SetServerStep(server, v1::LbServerFact::ADMIN_STATE_READY,
-                                  ServerLeaseId(turn->book.id, turn->view, server.Name())));
+    steps.push_back(SetServerStep(server, v1::LbServerFact::ADMIN_STATE_READY, turn->book.id, turn->view));
     // Clients who have nowhere else to go do not wait for a check.
     steps.back().action.mutable_set_lb_server()->set_until_checked(
         OthersInService(turn->view, server, turn->book.began_at) > 0);

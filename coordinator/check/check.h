@@ -37,7 +37,6 @@ struct Check {
 
 // In the order in which an operator would go through them.
 std::vector<Check> ClusterChecks();
-std::vector<Check> LeaseChecks();
 std::vector<Check> UnitChecks();
 std::vector<Check> ResourceChecks();
 std::vector<Check> PortChecks();
@@ -45,8 +44,6 @@ std::vector<Check> PathChecks();
 std::vector<Check> IdentityChecks();
 std::vector<Check> SessionChecks();
 std::vector<Check> RoutingChecks();
-std::vector<Check> BalancerChecks();
-std::vector<Check> CertificateChecks();
 
 }  // namespace jettyfleet
 

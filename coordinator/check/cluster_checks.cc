@@ -7,6 +7,7 @@
 #include "common/certificate_notice.h"
 #include "common/proto_time.h"
 #include "coordinator/check/verdict.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 
 namespace jettyfleet {
@@ -19,9 +20,7 @@ constexpr absl::Duration kWidestBounds = absl::Seconds(4);
 Verdict Quorum(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
   if (cluster == nullptr) {
-    Verdict verdict = Unknown(QuorumWithoutDc(input.view, input.since));
-    verdict.passed = HasQuorum(input.view, input.since);
-    return verdict;
+    return {HasQuorum(input.view, input.since), QuorumWithoutDc(input.view, input.since)};
   }
   return Passed(absl::StrCat("crm_mon and corosync-quorumtool agree, DC ", cluster->dc()));
 }
@@ -68,12 +67,11 @@ Verdict Certificates(const CheckInput& input) {
     if (not_seen.empty()) return verdict;
     return Unknown(absl::StrCat("no certificate is known of the agents on ", absl::StrJoin(not_seen, ", ")));
   }
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = ending == 0 ? "the coordinator cannot use a file that was installed for it"
-                                : absl::StrCat(ending, ending == 1 ? " certificate" : " certificates",
-                                               " expired, or about to expire");
-  verdict.hosts.assign(hosts.begin(), hosts.end());
-  return verdict;
+  return Failed(verdict,
+                ending == 0 ? "the coordinator cannot use a file that was installed for it"
+                            : absl::StrCat(ending, ending == 1 ? " certificate" : " certificates",
+                                           " expired, or about to expire"),
+                hosts);
 }
 
 Verdict NodesOnline(const CheckInput& input) {
@@ -84,12 +82,8 @@ Verdict NodesOnline(const CheckInput& input) {
   return OnEach(
       nodes,
       [&](const std::string& name) {
-        for (const v1::ClusterNodeFact& node : cluster->nodes()) {
-          if (node.name() != name) continue;
-          const std::string trouble = NodeTrouble(input.view.description, node);
-          return trouble.empty() ? Good("online") : Bad(trouble);
-        }
-        return NotSeen("the DC does not list it");
+        const std::string trouble = NodeTrouble(input.view.description, *FindMember(cluster->nodes(), name));
+        return trouble.empty() ? Good("online") : Bad(trouble);
       },
       absl::StrCat("all ", nodes.size(), " are online"), "resources cannot run, or are not managed,");
 }
@@ -210,13 +204,9 @@ Verdict Failures(const CheckInput& input) {
     }
   }
   if (!hosts.empty()) {
-    verdict.passed = v1::ANSWER_NO;
-    verdict.summary = absl::StrCat("failed actions or fail counts on ", absl::StrJoin(hosts, ", "));
-    verdict.hosts.assign(hosts.begin(), hosts.end());
-  } else if (dc == nullptr) {
-    return Unknown(absl::StrCat("fail counts: ", WhyNotInspected(input, cluster->dc())));
+    return Failed(verdict, absl::StrCat("failed actions or fail counts on ", absl::StrJoin(hosts, ", ")), hosts);
   }
-  return verdict;
+  return dc == nullptr ? Unknown(absl::StrCat("fail counts: ", WhyNotInspected(input, cluster->dc()))) : verdict;
 }
 
 Verdict Leftovers(const CheckInput& input) {
@@ -233,9 +223,7 @@ Verdict Leftovers(const CheckInput& input) {
                                   absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", FromProto(entry.ends_at()), absl::UTCTimeZone())));
   }
   if (verdict.evidence.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = absl::StrCat(verdict.evidence.size(), " leftovers in the CIB");
-  return verdict;
+  return Failed(verdict, absl::StrCat(verdict.evidence.size(), " leftovers in the CIB"));
 }
 
 Verdict Maintenance(const CheckInput& input) {
@@ -281,6 +269,13 @@ Verdict OneVersion(const CheckInput& input) {
   if (cluster == nullptr) return Unknown("the DC did not report it");
   return cluster->mixed_versions() ? Failed("an upgrade of Pacemaker is not finished")
                                    : Passed("the DC reports no mixed versions");
+}
+
+Verdict Recheck(const CheckInput& input) {
+  const v1::CibFact* const cib = DcCib(input);
+  if (cib == nullptr) return Unknown("the DC did not report it");
+  const std::string why = WhyLeasesWouldStay(*cib);
+  return why.empty() ? Passed("Pacemaker notices when a rule expires") : Failed(why);
 }
 
 }  // namespace
@@ -351,6 +346,11 @@ std::vector<Check> ClusterChecks() {
        "run 'systemctl disable --now TIMER' on that node, and install updates by 'jettyfleet rollout start --task "
        "os-update' (/usr/share/doc/jettyfleet*/maintenance.md)",
        SelfUpdates, nullptr},
+      {"cluster.recheck-interval", v1::SEVERITY_FATAL, "Pacemaker ends expired leases",
+       "cluster-recheck-interval in the CIB",
+       "A node that a drill or rollout has taken out returns when its rule expires, even if jettyfleet is down. With "
+       "0, Pacemaker does not notice the expiry.",
+       "pcs property set cluster-recheck-interval=15min", Recheck, nullptr},
   };
 }
 

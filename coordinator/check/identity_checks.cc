@@ -1,7 +1,6 @@
 #include <re2/re2.h>
 
 #include <algorithm>
-#include <map>
 #include <memory>
 #include <set>
 
@@ -25,7 +24,7 @@ using Trees = google::protobuf::RepeatedPtrField<v1::TreeFact>;
 
 // What each node has, by absolute path: a digest, or why there is none.
 struct Content {
-  std::map<std::string, std::map<std::string, std::string>> files;  // by path, by node
+  ValuesByName files;                                               // by path, by node
   std::vector<std::string> inspected;                               // nodes
   std::vector<std::pair<std::string, std::string>> unknown;         // node, why
 };
@@ -55,16 +54,6 @@ Content ContentOf(const CheckInput& input, const v1::ResourceDescription& resour
     }
   }
   return content;
-}
-
-std::vector<std::string> Differing(const Content& content) {
-  std::vector<std::string> differing;
-  for (const auto& [path, by_node] : content.files) {
-    std::set<std::string> digests;
-    for (const auto& [node, digest] : by_node) digests.insert(digest);
-    if (digests.size() > 1 || by_node.size() < content.inspected.size()) differing.push_back(path);
-  }
-  return differing;
 }
 
 std::string DigestOn(const Content& content, const std::string& path, const std::string& node) {
@@ -103,7 +92,7 @@ Verdict Judge(const Content& content, const std::vector<std::string>& differing,
 
 Verdict Archives(const CheckInput& input, const v1::ResourceDescription& resource) {
   const Content content = ContentOf(input, resource, &v1::ResourceInspection::archives);
-  return Judge(content, Differing(content), "archives");
+  return Judge(content, Differing(content.files, content.inspected), "archives");
 }
 
 Verdict Release(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -158,10 +147,7 @@ std::string WithoutOwnNames(const CheckInput& input, const std::string& node, co
 }
 
 const v1::TextFact* TextOf(const v1::ResourceInspection& inspected, const std::string& path) {
-  for (const v1::TextFact& text : inspected.texts()) {
-    if (text.path() == path) return &text;
-  }
-  return nullptr;
+  return FindBy(inspected.texts(), &v1::TextFact::path, path);
 }
 
 // Whether nothing but the nodes' own names differs. Texts have their secrets masked, so that two secrets still differ.
@@ -204,7 +190,7 @@ Verdict Configuration(const CheckInput& input, const v1::ResourceDescription& re
   }
   std::vector<std::string> differing;
   int meant = 0;
-  for (const std::string& path : Differing(content)) {
+  for (const std::string& path : Differing(content.files, content.inspected)) {
     const bool may = std::any_of(patterns.begin(), patterns.end(),
                                  [&](const auto& pattern) { return pattern->ok() && RE2::PartialMatch(path, *pattern); });
     if (may || DiffersByNamesOnly(input, resource, content, path)) {
@@ -249,7 +235,7 @@ Verdict Jetty(const CheckInput& input, const v1::ResourceDescription& resource) 
 }
 
 Verdict Packages(const CheckInput& input) {
-  std::map<std::string, std::map<std::string, std::string>> versions;  // by package, by node
+  ValuesByName versions;  // of packages
   std::vector<std::string> inspected;
   Verdict verdict;
   for (const std::string& node : Nodes(input)) {
@@ -263,21 +249,14 @@ Verdict Packages(const CheckInput& input) {
     inspected.push_back(node);
     for (const v1::PackageFact& package : inspection->host().packages()) versions[package.name()][node] = package.version();
   }
-  std::vector<std::string> differing;
-  for (const auto& [package, by_node] : versions) {
-    std::set<std::string> different;
-    for (const std::string& node : inspected) different.insert(by_node.contains(node) ? by_node.at(node) : kNone);
-    if (different.size() < 2) continue;
-    differing.push_back(package);
+  const std::vector<std::string> differing = Differing(versions, inspected);
+  for (const std::string& package : differing) {
     for (const std::string& node : inspected) {
-      verdict.evidence.emplace_back(node, absl::StrCat(package, " ", by_node.contains(node) ? by_node.at(node) : kNone));
+      verdict.evidence.emplace_back(node, absl::StrCat(package, " ", ValueOn(versions, package, node)));
     }
   }
-  if (!differing.empty()) {
-    verdict.passed = v1::ANSWER_NO;
-    verdict.summary = absl::StrCat("different versions: ", absl::StrJoin(differing, ", "));
-    verdict.hosts.clear();
-  } else if (!verdict.hosts.empty() || inspected.empty()) {
+  if (!differing.empty()) return Failed(verdict, absl::StrCat("different versions: ", absl::StrJoin(differing, ", ")));
+  if (!verdict.hosts.empty() || inspected.empty()) {
     verdict.passed = v1::ANSWER_UNSPECIFIED;
     verdict.summary = absl::StrCat("unknown on ", absl::StrJoin(verdict.hosts, ", "));
   } else {

@@ -41,9 +41,8 @@ std::vector<Check> DescriptionChecks() {
 const std::vector<Check>& AllChecks() {
   static const auto* const checks = [] {
     auto* const all = new std::vector<Check>;
-    for (const auto& part : {ClusterChecks(), LeaseChecks(), UnitChecks(), ResourceChecks(), PortChecks(),
-                             CertificateChecks(), PathChecks(), IdentityChecks(), SessionChecks(), RoutingChecks(),
-                             BalancerChecks(), DescriptionChecks()}) {
+    for (const auto& part : {ClusterChecks(), UnitChecks(), ResourceChecks(), PortChecks(), PathChecks(),
+                             IdentityChecks(), SessionChecks(), RoutingChecks(), DescriptionChecks()}) {
       all->insert(all->end(), part.begin(), part.end());
     }
     return all;
@@ -65,10 +64,8 @@ Verdict Overrides(const CheckInput& input) {
     }
   }
   if (verdict.evidence.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary =
-      absl::StrCat(verdict.evidence.size(), " of ", input.view.description.checks_size(), " overrides have no effect");
-  return verdict;
+  return Failed(verdict, absl::StrCat(verdict.evidence.size(), " of ", input.view.description.checks_size(),
+                                      " overrides have no effect"));
 }
 
 Verdict Drilled(const CheckInput& input) {
@@ -107,9 +104,7 @@ Verdict Drilled(const CheckInput& input) {
                              : absl::FormatTime("last passed on %Y-%m-%d", at, absl::UTCTimeZone())));
   }
   if (verdict.evidence.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = absl::StrCat("the last passed drill is older than the description allows: required ", asked);
-  return verdict;
+  return Failed(verdict, absl::StrCat("the last passed drill is older than the description allows: required ", asked));
 }
 
 // Commands are to be typed as they stand.

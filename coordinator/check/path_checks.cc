@@ -37,15 +37,13 @@ bool IsShareable(const v1::ResourceDescription& resource, const std::string& pat
 Verdict OnEachPath(const CheckInput& input, const v1::ResourceDescription& resource,
                    const std::function<Seen(const std::string& node, const v1::PathFact&)>& look,
                    const std::string& when_good, const std::string& when_bad) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-        if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
+  return OnEachInspected(
+      input, resource,
+      [&](const std::string& node, const v1::ResourceInspection& inspected) {
         std::vector<std::string> bad;
         std::vector<std::string> unknown;
         int seen = 0;
-        for (const v1::PathFact& path : inspected->paths()) {
+        for (const v1::PathFact& path : inspected.paths()) {
           if (path.error().empty() && path.exists() == v1::ANSWER_NO) {
             // One that Jetty or its unit only may use is made when it is needed.
             if (path.source() != v1::PathFact::SOURCE_DESCRIPTION) continue;
@@ -54,16 +52,9 @@ Verdict OnEachPath(const CheckInput& input, const v1::ResourceDescription& resou
           }
           const Seen one = path.error().empty() ? look(node, path) : NotSeen(path.error());
           ++seen;
-          const std::string text = absl::StrCat(path.path(), ": ", one.text);
-          if (!one.known) {
-            unknown.push_back(text);
-          } else if (!one.good) {
-            bad.push_back(text);
-          }
+          if (!one.good) (one.known ? bad : unknown).push_back(absl::StrCat(path.path(), ": ", one.text));
         }
-        if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
-        if (!unknown.empty()) return NotSeen(absl::StrJoin(unknown, "\n"));
-        return Good(absl::StrCat(seen, seen == 1 ? " path" : " paths"));
+        return Worst(bad, unknown, Good(absl::StrCat(seen, seen == 1 ? " path" : " paths")));
       },
       when_good, when_bad);
 }
@@ -179,8 +170,7 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
             bad.push_back(text);
           }
         }
-        if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
-        return unknown.empty() ? Good("contains every other node's marker") : NotSeen(absl::StrJoin(unknown, "\n"));
+        return Worst(bad, unknown, Good("contains every other node's marker"));
       },
       "every shared path is the same directory on all nodes", "a shared path is a different directory");
 }

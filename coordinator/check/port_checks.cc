@@ -1,10 +1,14 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/certificate_notice.h"
+#include "common/proto_time.h"
 #include "coordinator/check/verdict.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
@@ -57,9 +61,9 @@ Seen OfPorts(const CheckInput& input, const v1::ResourceDescription& resource, c
   bool known = true;
   bool good = true;
   for (const uint32_t wanted : resource.ports()) {
-    const auto port = std::find_if(ports.begin(), ports.end(), [&](const v1::PortFact& fact) { return fact.port() == wanted; });
+    const auto port = FindBy(ports, &v1::PortFact::port, wanted);
     std::string text = "not observed";
-    const v1::Answer answer = port == ports.end() ? v1::ANSWER_UNSPECIFIED : look(*port, &text);
+    const v1::Answer answer = port == nullptr ? v1::ANSWER_UNSPECIFIED : look(*port, &text);
     texts.push_back(absl::StrCat("port ", wanted, ": ", text));
     known = known && answer != v1::ANSWER_UNSPECIFIED;
     good = good && answer == v1::ANSWER_YES;
@@ -203,18 +207,32 @@ Verdict HttpAnswers(const CheckInput& input, const v1::ResourceDescription& reso
       [&](const std::string& node) {
         const HostView* const host = FreshHost(input, node, &Freshness::http);
         if (host == nullptr) return NotSeen("its agent has not sent a health request");
-        for (const v1::HttpFact& http : host->report.http()) {
-          if (http.resource() != resource.name()) continue;
-          const std::string text =
-              http.error().empty() ? absl::StrCat("HTTP ", http.status(), " in ", http.latency_us() / 1000, " ms",
-                                                  http.body_matches() == v1::ANSWER_NO ? ", its body does not match" : "")
-                                   : http.error();
-          if (http.healthy() == v1::ANSWER_UNSPECIFIED) return NotSeen(text);
-          return http.healthy() == v1::ANSWER_YES ? Good(text) : Bad(text);
-        }
-        return NotSeen("the description has no health request");
+        const v1::HttpFact* const http = HttpOf(*host, resource);
+        if (http == nullptr) return NotSeen("the description has no health request");
+        if (!http->error().empty()) return SeenAs(http->healthy(), http->error());
+        return SeenAs(http->healthy(),
+                      absl::StrCat("HTTP ", http->status(), " in ", http->latency_us() / 1000, " ms",
+                                   http->body_matches() == v1::ANSWER_NO ? ", its body does not match" : ""));
       },
       "answers as described on every node", "does not answer as described");
+}
+
+// The certificates that instances themselves show, where they speak TLS.
+Verdict InstanceCertificates(const CheckInput& input, const v1::ResourceDescription& resource) {
+  return OnEach(
+      RunningNodes(input, resource),
+      [&](const std::string& node) {
+        const HostView* const host = FreshHost(input, node, &Freshness::http);
+        if (host == nullptr) return NotSeen("its agent did not say");
+        const v1::HttpFact* const fact = HttpOf(*host, resource);
+        if (fact == nullptr) return NotSeen("it was not asked");
+        if (!fact->has_certificate_ends_at()) return Good(fact->tls() ? "" : "plain text");
+        const absl::Time end = FromProto(fact->certificate_ends_at());
+        const std::string day = absl::FormatTime("%Y-%m-%d %H:%M:%SZ", end, absl::UTCTimeZone());
+        if (end < input.now) return Bad(absl::StrCat("ended at ", day));
+        return end < input.now + kCertificateNotice ? Bad(absl::StrCat("ends at ", day)) : Good(day);
+      },
+      "none ends within three weeks", "an instance's certificate ends soon, or has ended");
 }
 
 }  // namespace
@@ -247,6 +265,10 @@ std::vector<Check> PortChecks() {
        "a health request from each node to itself: the status, and the body if the description sets health.body",
        "An instance that is active for Pacemaker may still answer 503 to every client.",
        "run 'curl -i http://127.0.0.1:PORT/PATH' and 'journalctl -u UNIT' on that node", nullptr, HttpAnswers},
+      {"http.certificate", v1::SEVERITY_WARNING, "Jetty's own certificate is valid for three more weeks",
+       "the certificate that each instance shows at its health port",
+       "HAProxy and others that judge it refuse the instance from then on.",
+       "renew it in Jetty's keystore, then run 'jettyfleet rollout start --restart'", nullptr, InstanceCertificates},
   };
 }
 

@@ -1,13 +1,14 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
-#include "coordinator/check/interleave.h"
 #include "coordinator/check/verdict.h"
 #include "coordinator/plan/cib_values.h"
 #include "coordinator/plan/placement_plan.h"
@@ -18,16 +19,14 @@ namespace {
 
 constexpr char kNoDc[] = "the DC did not report it";
 
-// What the DC's CIB says of the resource; `verdict` is set where it says nothing.
-const v1::PrimitiveFact* Find(const CheckInput& input, const v1::ResourceDescription& resource, Verdict* verdict) {
+// A check of the resource's primitive, which is unknown where the DC's CIB says nothing of it.
+template <Verdict (*Look)(const CheckInput&, const v1::ResourceDescription&, const v1::PrimitiveFact*)>
+Verdict OfPrimitive(const CheckInput& input, const v1::ResourceDescription& resource) {
   const v1::CibFact* const cib = DcCib(input);
-  if (cib == nullptr) {
-    *verdict = Unknown(kNoDc);
-    return nullptr;
-  }
+  if (cib == nullptr) return Unknown(kNoDc);
   const v1::PrimitiveFact* const found = FindResource(resource, *cib);
-  if (found == nullptr) *verdict = Unknown(absl::StrCat("no resource runs systemd:", resource.unit()));
-  return found;
+  return found == nullptr ? Unknown(absl::StrCat("no resource runs systemd:", resource.unit()))
+                          : Look(input, resource, found);
 }
 
 Verdict Exists(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -44,10 +43,7 @@ Verdict Exists(const CheckInput& input, const v1::ResourceDescription& resource)
   return Passed(absl::StrCat(names[0], " runs systemd:", resource.unit()));
 }
 
-Verdict Monitor(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict Monitor(const CheckInput&, const v1::ResourceDescription& resource, const v1::PrimitiveFact* found) {
   const int64_t wanted = absl::ToInt64Milliseconds(FromProto(resource.monitor_interval()));
   std::vector<std::string> intervals;
   bool as_described = false, is_disabled = false;
@@ -67,18 +63,13 @@ Verdict Monitor(const CheckInput& input, const v1::ResourceDescription& resource
   return as_described ? Passed(text) : Failed(absl::StrCat(text, "; the description has ", IntervalText(wanted)));
 }
 
-Verdict Cloned(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict Cloned(const CheckInput&, const v1::ResourceDescription&, const v1::PrimitiveFact* found) {
   if (found->clone().empty()) return Failed(absl::StrCat(found->id(), " is not cloned: it runs on one node only"));
   return Passed(absl::StrCat(found->id(), " is cloned as ", found->clone()));
 }
 
-Verdict CloneSettings(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict CloneSettings(const CheckInput& input, const v1::ResourceDescription& resource,
+                      const v1::PrimitiveFact* found) {
   if (found->clone().empty()) return Unknown("the resource is not cloned");
   // Without them Pacemaker takes the number of nodes, and 1.
   uint32_t instances = DcCluster(input) == nullptr ? 0 : DcCluster(input)->nodes_size();
@@ -99,10 +90,7 @@ Verdict CloneSettings(const CheckInput& input, const v1::ResourceDescription& re
   return Passed(absl::StrCat("clone-max ", max.empty() ? "not set" : max, ", clone-node-max ", wanted_node_max));
 }
 
-Verdict CloneSettingsOnClone(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict CloneSettingsOnClone(const CheckInput&, const v1::ResourceDescription&, const v1::PrimitiveFact* found) {
   std::vector<std::string> misplaced;
   for (const char* const name : {"clone-max", "clone-node-max", "interleave", "ordered"}) {
     const std::string value = MetaValue(found->meta(), name);
@@ -148,12 +136,9 @@ Verdict Instances(const CheckInput& input, const v1::ResourceDescription& resour
   return verdict;
 }
 
-Verdict Releases(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict Releases(const CheckInput& input, const v1::ResourceDescription& resource, const v1::PrimitiveFact* found) {
   const std::vector<std::string> allowed = NodesOf(input);
-  verdict = Passed("no release rule keeps the resource off a node");
+  Verdict verdict = Passed("no release rule keeps the resource off a node");
   std::set<std::string> hosts;
   for (const HoldingRule& rule : HoldingRules(resource, found->clone(), {allowed.begin(), allowed.end()}, *DcCib(input),
                                               *DcCluster(input))) {
@@ -164,10 +149,7 @@ Verdict Releases(const CheckInput& input, const v1::ResourceDescription& resourc
     hosts.insert(rule.nodes.begin(), rule.nodes.end());
   }
   if (hosts.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = absl::StrCat("release rules keep the resource off ", absl::StrJoin(hosts, ", "));
-  verdict.hosts.assign(hosts.begin(), hosts.end());
-  return verdict;
+  return Failed(verdict, absl::StrCat("release rules keep the resource off ", absl::StrJoin(hosts, ", ")), hosts);
 }
 
 std::string Trouble(const v1::InstanceFact& instance) {
@@ -196,20 +178,14 @@ Verdict Healthy(const CheckInput& input, const v1::ResourceDescription& resource
                                   absl::StrCat(instance.resource(), ": ", trouble));
   }
   if (troubles.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = absl::StrCat("instances are ", absl::StrJoin(troubles, "; "));
-  verdict.hosts.assign(hosts.begin(), hosts.end());
-  return verdict;
+  return Failed(verdict, absl::StrCat("instances are ", absl::StrJoin(troubles, "; ")), hosts);
 }
 
 // Left by pcs resource move or ban are cluster.leftovers' business; what apply made for nodes that the description
 // leaves out is as it should be.
-Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription& resource) {
-  Verdict verdict;
-  const v1::PrimitiveFact* const found = Find(input, resource, &verdict);
-  if (found == nullptr) return verdict;
+Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription&, const v1::PrimitiveFact* found) {
   const auto is_ours = [&](const std::string& name) { return name == found->id() || name == found->clone(); };
-  verdict = Passed("no constraint made outside jettyfleet names the resource");
+  Verdict verdict = Passed("no constraint made outside jettyfleet names the resource");
   for (const v1::LocationFact& location : DcCib(input)->locations()) {
     if (!is_ours(location.resource()) || absl::StartsWith(location.id(), "cli-") ||
         absl::StartsWith(location.id(), "jettyfleet-")) {
@@ -229,10 +205,92 @@ Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription& resour
     return Unknown(absl::StrCat("order and colocation: ", WhyNotInspected(input, DcCluster(input)->dc())));
   }
   if (verdict.evidence.empty()) return verdict;
-  verdict.passed = v1::ANSWER_NO;
-  verdict.summary = absl::StrCat(verdict.evidence.size(),
-                                 " constraints made outside jettyfleet may pin the resource or hold it back");
-  return verdict;
+  return Failed(verdict, absl::StrCat(verdict.evidence.size(),
+                                      " constraints made outside jettyfleet may pin the resource or hold it back"));
+}
+
+struct Order {
+  std::string first;
+  std::string then;
+  std::string constraint;
+};
+
+// Clone by the ids that constraints may call it by: its own, its group's, its primitives'.
+std::map<std::string, std::string> ClonesByName(const v1::CibFact& cib) {
+  std::map<std::string, std::string> clones;
+  for (const v1::PrimitiveFact& primitive : cib.primitives()) {
+    if (primitive.clone().empty()) continue;
+    clones[primitive.id()] = clones[primitive.clone()] = primitive.clone();
+    if (!primitive.group().empty()) clones[primitive.group()] = primitive.clone();
+  }
+  return clones;
+}
+
+bool IsInterleaved(const v1::CibFact& cib, const std::string& clone) {
+  for (const v1::PrimitiveFact& primitive : cib.primitives()) {
+    if (primitive.clone() != clone) continue;
+    return IsTrue(MetaInForce(primitive.clone_meta(), cib, "interleave"));
+  }
+  return false;
+}
+
+// What starts or stops something by itself, resource after resource.
+std::vector<Order> OrdersOf(const v1::Inspection& dc, const std::map<std::string, std::string>& clones) {
+  std::vector<Order> orders;
+  for (const v1::ConstraintFact& constraint : dc.constraints()) {
+    if (constraint.kind() != "rsc_order" || constraint.optional_order()) continue;
+    std::string first;
+    for (const std::string& named : constraint.resources()) {
+      const auto clone = clones.find(named);
+      const std::string then = clone == clones.end() ? named : clone->second;
+      if (!first.empty() && first != then) orders.push_back({first, then, constraint.id()});
+      first = then;
+    }
+  }
+  return orders;
+}
+
+std::set<std::string> ConnectedWith(const std::string& clone, const std::vector<Order>& orders) {
+  std::set<std::string> connected = {clone};
+  for (bool grows = true; grows;) {
+    const std::size_t before = connected.size();
+    for (const Order& order : orders) {
+      if (connected.contains(order.first) || connected.contains(order.then)) {
+        connected.insert({order.first, order.then});
+      }
+    }
+    grows = connected.size() > before;
+  }
+  return connected;
+}
+
+// Fails for each clone that an order puts after another one without interleave=true, as far as orders connect them with
+// the resource's own clone. Unknown where the DC did not tell its orders.
+Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& resource) {
+  const v1::CibFact* const cib = DcCib(input);
+  const v1::ClusterFact* const cluster = DcCluster(input);
+  if (cib == nullptr || cluster == nullptr) return Unknown("the DC did not report it");
+  const v1::PrimitiveFact* const found = FindResource(resource, *cib);
+  if (found == nullptr || found->clone().empty()) return Unknown("the resource does not exist or is not cloned");
+  const v1::Inspection* const dc = InspectionOf(input, cluster->dc());
+  if (dc == nullptr) return Unknown(absl::StrCat("orders: ", WhyNotInspected(input, cluster->dc())));
+  const std::map<std::string, std::string> clones = ClonesByName(*cib);
+  const std::vector<Order> orders = OrdersOf(*dc, clones);
+  const std::set<std::string> connected = ConnectedWith(found->clone(), orders);
+  Verdict verdict = Passed("no clone waits for all instances of another clone");
+  std::set<std::string> commands;
+  for (const Order& order : orders) {
+    const bool between_clones = clones.contains(order.first) && clones.contains(order.then);
+    if (!between_clones || !connected.contains(order.then) || IsInterleaved(*cib, order.then)) continue;
+    commands.insert(absl::StrCat("pcs resource meta ", order.then, " interleave=true"));
+    verdict.evidence.emplace_back(
+        "",
+        absl::StrCat(order.constraint, ": ", order.then, " is ordered after ", order.first,
+                     " without interleave=true: all its instances restart when ", order.first, " starts on any node"));
+  }
+  if (commands.empty()) return verdict;
+  return Failed(verdict, absl::StrCat("when a node returns, instances on all other nodes would restart; run: ",
+                                      absl::StrJoin(commands, "; ")));
 }
 
 }  // namespace
@@ -245,17 +303,17 @@ std::vector<Check> ResourceChecks() {
        kApply, nullptr, Exists},
       {"resource.monitor", v1::SEVERITY_WARNING, "The resource is monitored as described",
        "the monitor operation in the CIB", "The interval determines how long a dead instance goes unnoticed.", kApply,
-       nullptr, Monitor},
+       nullptr, OfPrimitive<Monitor>},
       {"resource.cloned", v1::SEVERITY_FATAL, "The resource is cloned", "the clone around the primitive in the CIB",
-       "Without a clone, only one node serves.", kApply, nullptr, Cloned},
+       "Without a clone, only one node serves.", kApply, nullptr, OfPrimitive<Cloned>},
       {"resource.clone-settings", v1::SEVERITY_FATAL, "clone-max and clone-node-max are as described",
        "the clone's meta attributes",
        "If clone-max is too small, nodes stay idle. Two instances on one node compete for the same port.", kApply,
-       nullptr, CloneSettings},
+       nullptr, OfPrimitive<CloneSettings>},
       {"resource.clone-settings-on-clone", v1::SEVERITY_WARNING,
        "Clone settings are set on the clone, not on the primitive", "the primitive's meta attributes",
        "On the primitive they have no effect. 'pcs resource create … clone … meta' puts them there.", kApply, nullptr,
-       CloneSettingsOnClone},
+       OfPrimitive<CloneSettingsOnClone>},
       {"resource.instances", v1::SEVERITY_FATAL, "Instances run on the nodes that the description lists",
        "crm_mon on the DC", "Every missing instance reduces capacity.",
        "see why with 'jettyfleet status'; 'pcs constraint' shows what keeps it away, and 'pcs resource cleanup RESOURCE' "
@@ -267,7 +325,7 @@ std::vector<Check> ResourceChecks() {
        "release.",
        "'jettyfleet rollout list' shows whether the node is being brought up to date; 'jettyfleet plan -f "
        "cluster.yaml' lists rules that belong to no described archive, and 'apply' removes them",
-       nullptr, Releases},
+       nullptr, OfPrimitive<Releases>},
       {"resource.healthy", v1::SEVERITY_FATAL, "No instance is blocked, failed, unmanaged or disabled",
        "crm_mon on the DC", "Pacemaker does not start, stop or recover an unmanaged or blocked instance.",
        "unmanaged: 'pcs resource manage CLONE RESOURCE'; disabled: 'pcs resource enable CLONE RESOURCE'; failed or "
@@ -276,7 +334,8 @@ std::vector<Check> ResourceChecks() {
       {"resource.not-pinned", v1::SEVERITY_WARNING, "No constraint pins the resource",
        "location, order, colocation and ticket constraints that name the resource or its clone",
        "An instance that must wait for another resource, or avoid a node, can be missing when it is needed.",
-       "list them with 'pcs constraint --full', and delete those that are no longer needed", nullptr, NotPinned},
+       "list them with 'pcs constraint --full', and delete those that are no longer needed", nullptr,
+       OfPrimitive<NotPinned>},
       {"resource.interleave", v1::SEVERITY_WARNING, "Ordered clones are interleaved",
        "order constraints between clones, and the interleave setting of the later clone",
        "Without interleave, all instances of the later clone restart whenever the earlier one starts on any node, for "

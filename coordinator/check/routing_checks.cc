@@ -1,9 +1,14 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <string>
+#include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
+#include "common/haproxy/keep_states.h"
 #include "coordinator/check/verdict.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/leads_to.h"
@@ -56,8 +61,7 @@ Verdict OnEachBackend(const CheckInput& input, const std::function<Seen(const Ba
   return OnEach(
       names,
       [&](const std::string& name) {
-        const Backend& backend =
-            *std::find_if(backends.begin(), backends.end(), [&](const Backend& one) { return one.name == name; });
+        const Backend& backend = *FindBy(backends, &Backend::name, name);
         return backend.host == nullptr ? NotSeen("its agent did not report it") : look(backend);
       },
       when_good, when_bad);
@@ -85,9 +89,8 @@ Verdict OnEachServer(const CheckInput& input,
           if (shown.known && shown.good) continue;
           (shown.known ? bad : unknown).push_back(absl::StrCat(server->server(), " ", shown.text));
         }
-        if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
-        if (!unknown.empty()) return NotSeen(absl::StrJoin(unknown, "\n"));
-        return seen == 0 ? NotSeen("HAProxy reported no server of this backend") : Good(absl::StrCat(seen, " servers"));
+        if (seen == 0) return NotSeen("HAProxy reported no server of this backend");
+        return Worst(bad, unknown, Good(absl::StrCat(seen, " servers")));
       },
       when_good, when_bad);
 }
@@ -102,7 +105,6 @@ Verdict Servers(const CheckInput& input) {
       input,
       [&](const Backend& backend) {
         std::vector<std::string> wrong;
-        std::vector<std::string> unknown;
         std::set<std::string> served;
         for (const v1::LbServerFact* const server : backend.servers) {
           const std::string node = NodeOf(backend, *server);
@@ -137,8 +139,7 @@ Verdict Addresses(const CheckInput& input) {
       input,
       [&](const Backend& backend, const v1::LbServerFact& server, const std::string& node) {
         const Serving leads = LeadsTo(input.view, backend.described->host(), server, node);
-        if (leads.answer == v1::ANSWER_NO) return Bad(leads.detail);
-        if (leads.answer != v1::ANSWER_YES) return NotSeen(leads.detail);
+        if (leads.answer != v1::ANSWER_YES) return SeenAs(leads.answer, leads.detail);
         for (const v1::LbServerFact* const other : backend.servers) {
           const bool is_same = other->address() == server.address() && other->port() == server.port();
           if (!is_same || server.address().empty() || other->server() == server.server()) continue;
@@ -165,8 +166,7 @@ Verdict Up(const CheckInput& input) {
         if (is_said) return Good("");
         const Serving fits = is_known ? ServerFits(server, *resource, started, node)
                                       : Serving{TakesTraffic(server), StateWords(server)};
-        const std::string text = absl::StrCat("is ", fits.detail);
-        return fits.answer == v1::ANSWER_YES ? Good("") : fits.answer == v1::ANSWER_NO ? Bad(text) : NotSeen(text);
+        return SeenAs(fits.answer, absl::StrCat("is ", fits.detail));
       },
       "every server is up", "a server is down, or up without an instance");
 }
@@ -223,6 +223,60 @@ Verdict Reach(const CheckInput& input) {
   return verdict;
 }
 
+// How HAProxy keeps over a reload what was set at run time. Sites have it from our own pages, which were wrong twice:
+// what was saved held HAProxy to an earlier port and to plain text, and where nothing could be saved it did not reload.
+
+// Of the columns of `show servers state`: whether the server speaks TLS.
+constexpr absl::string_view kBlottedTls = "$18";
+
+bool StopsReload(absl::string_view line, const v1::TextFact& program) {
+  return absl::StartsWith(line, absl::StrCat("ExecReload=", program.path()));
+}
+
+std::string Troubles(const v1::BalancerSetupFact& setup) {
+  std::vector<std::string> troubles;
+  for (const v1::TextFact& program : setup.programs()) {
+    if (!absl::StrContains(program.text(), kBlottedTls)) {
+      troubles.push_back(absl::StrCat(program.path(),
+                                      " saves whole server states: HAProxy keeps an earlier port, address or plain "
+                                      "text, whatever its configuration says"));
+    }
+    for (const v1::TextFact& drop_in : setup.drop_ins()) {
+      for (const absl::string_view line : absl::StrSplit(drop_in.text(), '\n')) {
+        if (!StopsReload(line, program)) continue;
+        troubles.push_back(absl::StrCat(drop_in.path(), ": HAProxy does not reload where ", program.path(), " fails"));
+      }
+    }
+  }
+  return absl::StrJoin(troubles, "\n");
+}
+
+Verdict SavedStates(const CheckInput& input) {
+  std::set<std::string> hosts;
+  for (const v1::LoadBalancerDescription& balancer : input.view.description.load_balancers()) {
+    if (balancer.check_port() == 0) hosts.insert(balancer.host());
+  }
+  if (hosts.empty() && !input.view.description.load_balancers().empty()) return Passed("no HAProxy is described");
+  if (hosts.empty()) return Unknown("no load balancer is described");
+  Verdict verdict = OnEach(
+      {hosts.begin(), hosts.end()},
+      [&input](const std::string& host) {
+        const auto found = input.balancers.find(host);
+        const bool is_seen = found != input.balancers.end() && ConnectedLoadBalancer(input.view, host) != nullptr;
+        if (!is_seen) return NotSeen("its agent is not connected");
+        const absl::StatusOr<v1::BalancerSetupFact>& setup = found->second;
+        if (!setup.ok()) return NotSeen(std::string(setup.status().message()));
+        if (!setup->error().empty()) return NotSeen(setup->error());
+        const std::string troubles = Troubles(*setup);
+        return troubles.empty() ? Good("") : Bad(troubles);
+      },
+      "HAProxy keeps its configured ports and TLS", "HAProxy may not follow its configuration");
+  if (verdict.passed != v1::ANSWER_NO) return verdict;
+  verdict.evidence.emplace_back("", absl::StrCat("the drop-in of haproxy.service should be:\n", kKeepStatesDropIn));
+  verdict.evidence.emplace_back("", absl::StrCat("/usr/local/sbin/save-server-states should be:\n", kSaveServerStates));
+  return verdict;
+}
+
 }  // namespace
 
 std::vector<Check> RoutingChecks() {
@@ -257,6 +311,10 @@ std::vector<Check> RoutingChecks() {
        "requests without cookies through every load balancer, until each node has answered",
        "This is what clients experience, whatever the cluster reports.",
        "run 'jettyfleet route show' and 'jettyfleet verify'", Reach, nullptr},
+      {"routing.saved-states", v1::SEVERITY_WARNING, "HAProxy follows its configuration after a reload",
+       "drop-ins of haproxy.service, and the programs in them that save server states",
+       "A server that was changed to TLS is still asked in plain text, and its share of the clients gets 502.",
+       "replace both files as shown, run 'systemctl daemon-reload', and restart HAProxy", SavedStates, nullptr},
   };
 }
 

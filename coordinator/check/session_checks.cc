@@ -14,24 +14,16 @@ using Sessions = v1::SessionsDescription;
 
 bool IsExternal(const std::string& store) { return store != "memory" && store != "file" && store != "unknown"; }
 
-// What Jetty's configuration on one node says; `look` gets it only where it is known.
-Seen OfSessions(const CheckInput& input, const v1::ResourceDescription& resource, const std::string& node,
-                const std::function<Seen(const v1::SessionConfigurationFact&)>& look) {
-  const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-  if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-  const v1::SessionConfigurationFact& sessions = inspected->sessions();
-  if (sessions.store().empty() || sessions.store() == "unknown") {
-    return NotSeen(sessions.error().empty() ? "its session store is unknown" : sessions.error());
-  }
-  return look(sessions);
-}
-
+// With `look` on what Jetty's configuration says, on each node where that is known.
 Verdict OnEachJetty(const CheckInput& input, const v1::ResourceDescription& resource,
                     const std::function<Seen(const v1::SessionConfigurationFact&)>& look, const std::string& when_good,
                     const std::string& when_bad) {
-  return OnEach(
-      NodesOf(input), [&](const std::string& node) { return OfSessions(input, resource, node, look); }, when_good,
-      when_bad);
+  const auto on = [&](const std::string&, const v1::ResourceInspection& inspected) {
+    const v1::SessionConfigurationFact& sessions = inspected.sessions();
+    if (!sessions.store().empty() && sessions.store() != "unknown") return look(sessions);
+    return NotSeen(sessions.error().empty() ? "its session store is unknown" : sessions.error());
+  };
+  return OnEachInspected(input, resource, on, when_good, when_bad);
 }
 
 std::string Words(const v1::SessionConfigurationFact& sessions) {
@@ -90,14 +82,12 @@ Verdict WorkerNames(const CheckInput& input, const v1::ResourceDescription& reso
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
     if (inspected != nullptr) nodes[inspected->sessions().worker_name()].push_back(node);
   }
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-        if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-        const std::string& name = inspected->sessions().worker_name();
+  return OnEachInspected(
+      input, resource,
+      [&](const std::string&, const v1::ResourceInspection& inspected) {
+        const std::string& name = inspected.sessions().worker_name();
         if (name.empty()) {
-          if (!inspected->sessions().error().empty()) return NotSeen(inspected->sessions().error());
+          if (!inspected.sessions().error().empty()) return NotSeen(inspected.sessions().error());
           return needed && !Alone(input) ? Bad("not set, so it is node0 as on every other node")
                                          : Good("not set, and not needed");
         }
@@ -135,10 +125,8 @@ Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& reso
 }
 
 std::string Property(const v1::SessionConfigurationFact& sessions, const std::string& name) {
-  for (const v1::SettingFact& property : sessions.properties()) {
-    if (property.name() == name) return property.value();
-  }
-  return "";
+  const v1::SettingFact* const property = FindBy(sessions.properties(), &v1::SettingFact::name, name);
+  return property == nullptr ? "" : property->value();
 }
 
 Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -184,20 +172,20 @@ Verdict SecondLevel(const CheckInput& input, const v1::ResourceDescription& reso
 Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& resource) {
   const bool is_named = !resource.sessions().store_address().empty();
   if (NoneOfJettys(resource) && !is_named) return Passed("Jetty keeps no sessions");
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-        if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-        if (inspected->stores().empty()) {
-          const std::string& store = inspected->sessions().store();
-          if (store == "memory" || store == "file") return Good(absl::StrCat("needs none (", Words(inspected->sessions()), ")"));
+  return OnEachInspected(
+      input, resource,
+      [&](const std::string&, const v1::ResourceInspection& inspected) {
+        if (inspected.stores().empty()) {
+          const std::string& store = inspected.sessions().store();
+          if (store == "memory" || store == "file") {
+            return Good(absl::StrCat("needs none (", Words(inspected.sessions()), ")"));
+          }
           return NotSeen("the store's address is unknown; set sessions.store_address in the description");
         }
         std::vector<std::string> texts;
         bool known = true;
         bool good = true;
-        for (const v1::StoreFact& store : inspected->stores()) {
+        for (const v1::StoreFact& store : inspected.stores()) {
           // The kind is what Jetty's configuration says.
           const std::string where = absl::StrCat(NoneOfJettys(resource) ? "" : store.kind() + " ", store.address());
           texts.push_back(store.reachable() == v1::ANSWER_YES

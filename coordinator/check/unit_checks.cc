@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -25,59 +24,56 @@ const std::set<std::string>& NotCompared() {
   return *names;
 }
 
-Seen OfUnit(const CheckInput& input, const v1::ResourceDescription& resource, const std::string& node,
-            const std::function<Seen(const v1::UnitSettingsFact&)>& look) {
-  const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-  if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-  if (!inspected->unit().error().empty()) return NotSeen(inspected->unit().error());
-  return look(inspected->unit());
+using UnitLook = std::function<Seen(const v1::UnitSettingsFact&)>;
+
+// With `look` on those of `nodes` whose unit is known.
+Verdict OnEachUnit(const CheckInput& input, const v1::ResourceDescription& resource,
+                   const std::vector<std::string>& nodes, const UnitLook& look, const std::string& when_good,
+                   const std::string& when_bad) {
+  const auto on = [&](const std::string& node) {
+    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
+    if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
+    if (!inspected->unit().error().empty()) return NotSeen(inspected->unit().error());
+    return look(inspected->unit());
+  };
+  return OnEach(nodes, on, when_good, when_bad);
 }
 
-Seen OfSetting(const CheckInput& input, const v1::ResourceDescription& resource, const std::string& node,
-               const std::string& name, const std::function<bool(const std::string&)>& good) {
-  return OfUnit(input, resource, node, [&](const v1::UnitSettingsFact& unit) {
+// A setting is good where it is one of `values`; or, without `is_among`, where it is none of them.
+UnitLook Setting(const std::string& name, bool is_among, const std::set<std::string>& values) {
+  return [=](const v1::UnitSettingsFact& unit) {
     const std::optional<std::string> value = SettingOf(unit, name);
     if (!value.has_value()) return NotSeen(absl::StrCat("systemd does not report ", name));
     const std::string text = absl::StrCat(name, "=", *value);
-    return good(*value) ? Good(text) : Bad(text);
-  });
+    return values.contains(*value) == is_among ? Good(text) : Bad(text);
+  };
 }
 
+UnitLook Is(const std::string& name, const std::string& value) { return Setting(name, true, {value}); }
+UnitLook IsNot(const std::string& name, const std::set<std::string>& values) { return Setting(name, false, values); }
+
 Verdict Found(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "LoadState", [](const std::string& value) { return value == "loaded"; });
-      },
-      absl::StrCat(resource.unit(), ".service is on every node"), absl::StrCat(resource.unit(), ".service is not loaded"));
+  return OnEachUnit(input, resource, NodesOf(input), Is("LoadState", "loaded"),
+                    absl::StrCat(resource.unit(), ".service is on every node"),
+                    absl::StrCat(resource.unit(), ".service is not loaded"));
 }
 
 Verdict NotMasked(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "LoadState", [](const std::string& value) { return value != "masked"; });
-      },
-      "not masked on any node", "masked");
+  return OnEachUnit(input, resource, NodesOf(input), IsNot("LoadState", {"masked"}), "not masked on any node",
+                    "masked");
 }
 
 Verdict NotAtBoot(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "UnitFileState",
-                         [](const std::string& value) { return value != "enabled" && value != "enabled-runtime"; });
-      },
-      "only the cluster starts the unit", "systemd starts the unit at boot, independently of the cluster,");
+  return OnEachUnit(input, resource, NodesOf(input), IsNot("UnitFileState", {"enabled", "enabled-runtime"}),
+                    "only the cluster starts the unit",
+                    "systemd starts the unit at boot, independently of the cluster,");
 }
 
 Verdict NoTimers(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfUnit(input, resource, node, [](const v1::UnitSettingsFact& unit) {
-          return unit.started_by().empty() ? Good("nothing") : Bad(absl::StrJoin(unit.started_by(), ", "));
-        });
+  return OnEachUnit(
+      input, resource, NodesOf(input),
+      [](const v1::UnitSettingsFact& unit) {
+        return unit.started_by().empty() ? Good("nothing") : Bad(absl::StrJoin(unit.started_by(), ", "));
       },
       "no timer or other unit starts the unit", "a timer or another unit starts the unit");
 }
@@ -86,34 +82,27 @@ Verdict NoTimers(const CheckInput& input, const v1::ResourceDescription& resourc
 Verdict NoRestart(const CheckInput& input, const v1::ResourceDescription& resource) {
   const std::vector<std::string> running = RunningNodes(input, resource);
   if (running.empty()) return Unknown("no instance is started");
-  return OnEach(
-      running,
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "Restart", [](const std::string& value) { return value == "no"; });
-      },
-      "systemd does not restart the unit", "systemd restarts the unit without telling the cluster");
+  return OnEachUnit(input, resource, running, Is("Restart", "no"), "systemd does not restart the unit",
+                    "systemd restarts the unit without telling the cluster");
 }
 
 Verdict EndsWithJetty(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "RemainAfterExit", [](const std::string& value) { return value == "no"; });
-      },
-      "the unit ends when its processes end",
-      "the unit stays active after Jetty has died, so Pacemaker does not notice,");
+  return OnEachUnit(input, resource, NodesOf(input), Is("RemainAfterExit", "no"),
+                    "the unit ends when its processes end",
+                    "the unit stays active after Jetty has died, so Pacemaker does not notice,");
 }
 
 Verdict Identical(const CheckInput& input, const v1::ResourceDescription& resource) {
-  std::map<std::string, std::map<std::string, std::string>> values;  // by setting, by node
+  ValuesByName values;  // of settings
+  std::vector<std::string> known;
   std::vector<std::string> unknown;
-  const std::vector<std::string> nodes = NodesOf(input);
-  for (const std::string& node : nodes) {
+  for (const std::string& node : NodesOf(input)) {
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
     if (inspected == nullptr || !inspected->unit().error().empty()) {
       unknown.push_back(node);
       continue;
     }
+    known.push_back(node);
     for (const v1::SettingFact& setting : inspected->unit().settings()) {
       if (!NotCompared().contains(setting.name())) values[setting.name()][node] = setting.value();
     }
@@ -128,27 +117,15 @@ Verdict Identical(const CheckInput& input, const v1::ResourceDescription& resour
     for (const v1::FileFact& environment : inspected->unit().environment_files()) file("environment file", environment);
   }
   Verdict verdict = Passed("the same on every node");
-  std::vector<std::string> differing;
-  for (const auto& [name, by_node] : values) {
-    std::set<std::string> different;
-    for (const std::string& node : nodes) {
-      if (std::count(unknown.begin(), unknown.end(), node) > 0) continue;
-      const auto found = by_node.find(node);
-      different.insert(found == by_node.end() ? "none" : found->second);
+  const std::vector<std::string> differing = Differing(values, known);
+  for (const std::string& name : differing) {
+    for (const auto& [node, value] : values.at(name)) {
+      verdict.evidence.emplace_back(node, absl::StrCat(name, ": ", value));
     }
-    if (different.size() < 2) continue;
-    differing.push_back(name);
-    for (const auto& [node, value] : by_node) verdict.evidence.emplace_back(node, absl::StrCat(name, ": ", value));
   }
-  if (!differing.empty()) {
-    verdict.passed = v1::ANSWER_NO;
-    verdict.summary = absl::StrCat("nodes differ in ", absl::StrJoin(differing, ", "));
-  } else if (!unknown.empty()) {
-    verdict.passed = v1::ANSWER_UNSPECIFIED;
-    verdict.summary = absl::StrCat("unknown on ", absl::StrJoin(unknown, ", "));
-    verdict.hosts = unknown;
-  }
-  return verdict;
+  if (!differing.empty()) return Failed(verdict, absl::StrCat("nodes differ in ", absl::StrJoin(differing, ", ")));
+  if (unknown.empty()) return verdict;
+  return {v1::ANSWER_UNSPECIFIED, absl::StrCat("unknown on ", absl::StrJoin(unknown, ", ")), unknown};
 }
 
 Verdict StopTimeout(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -161,29 +138,23 @@ Verdict StopTimeout(const CheckInput& input, const v1::ResourceDescription& reso
   for (const v1::OperationFact* const configured : OperationsNamed(*primitive, "stop")) stop = *configured;
   const int64_t given = IntervalMilliseconds(InForce(stop, *primitive).timeout());
   if (given > 0) theirs = given;
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfUnit(input, resource, node, [&](const v1::UnitSettingsFact& unit) {
-          const std::string own = SettingOf(unit, "TimeoutStopUSec").value_or("");
-          int64_t microseconds = 0;
-          if (own == "infinity") return Bad("TimeoutStopSec=infinity");
-          if (!absl::SimpleAtoi(own, &microseconds)) return NotSeen("systemd does not report TimeoutStopUSec");
-          const std::string text = absl::StrCat("TimeoutStopSec=", microseconds / 1'000'000, "s");
-          return microseconds / 1000 < theirs ? Good(text) : Bad(text);
-        });
+  return OnEachUnit(
+      input, resource, NodesOf(input),
+      [&](const v1::UnitSettingsFact& unit) {
+        const std::string own = SettingOf(unit, "TimeoutStopUSec").value_or("");
+        int64_t microseconds = 0;
+        if (own == "infinity") return Bad("TimeoutStopSec=infinity");
+        if (!absl::SimpleAtoi(own, &microseconds)) return NotSeen("systemd does not report TimeoutStopUSec");
+        const std::string text = absl::StrCat("TimeoutStopSec=", microseconds / 1'000'000, "s");
+        return microseconds / 1000 < theirs ? Good(text) : Bad(text);
       },
       absl::StrCat("shorter than the stop operation's ", theirs / 1000, " s"),
       absl::StrCat("TimeoutStopSec is not shorter than the stop operation's timeout (", theirs / 1000, " s)"));
 }
 
 Verdict Reloaded(const CheckInput& input, const v1::ResourceDescription& resource) {
-  return OnEach(
-      NodesOf(input),
-      [&](const std::string& node) {
-        return OfSetting(input, resource, node, "NeedDaemonReload", [](const std::string& value) { return value == "no"; });
-      },
-      "systemd has loaded the current unit files", "unit files changed since systemd loaded them");
+  return OnEachUnit(input, resource, NodesOf(input), Is("NeedDaemonReload", "no"),
+                    "systemd has loaded the current unit files", "unit files changed since systemd loaded them");
 }
 
 }  // namespace

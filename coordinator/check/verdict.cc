@@ -14,24 +14,30 @@
 namespace jettyfleet {
 namespace {
 
-Verdict Make(v1::Answer passed, std::string summary) {
-  Verdict verdict;
-  verdict.passed = passed;
-  verdict.summary = std::move(summary);
-  return verdict;
-}
-
 std::string On(const std::vector<std::string>& hosts) { return absl::StrCat(" on ", absl::StrJoin(hosts, ", ")); }
 
 }  // namespace
 
-Verdict Passed(std::string summary) { return Make(v1::ANSWER_YES, std::move(summary)); }
-Verdict Failed(std::string summary) { return Make(v1::ANSWER_NO, std::move(summary)); }
-Verdict Unknown(std::string summary) { return Make(v1::ANSWER_UNSPECIFIED, std::move(summary)); }
+Verdict Passed(std::string summary) { return {v1::ANSWER_YES, std::move(summary)}; }
+Verdict Failed(std::string summary) { return {v1::ANSWER_NO, std::move(summary)}; }
+Verdict Unknown(std::string summary) { return {v1::ANSWER_UNSPECIFIED, std::move(summary)}; }
+
+Verdict Failed(Verdict verdict, std::string summary, const std::set<std::string>& hosts) {
+  return {v1::ANSWER_NO, std::move(summary), {hosts.begin(), hosts.end()}, std::move(verdict.evidence)};
+}
 
 Seen Good(std::string text) { return {true, true, std::move(text)}; }
 Seen Bad(std::string text) { return {true, false, std::move(text)}; }
 Seen NotSeen(std::string why) { return {false, false, std::move(why)}; }
+
+Seen SeenAs(v1::Answer answer, std::string text) {
+  return {answer == v1::ANSWER_YES || answer == v1::ANSWER_NO, answer == v1::ANSWER_YES, std::move(text)};
+}
+
+Seen Worst(const std::vector<std::string>& bad, const std::vector<std::string>& unknown, Seen good) {
+  if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
+  return unknown.empty() ? good : NotSeen(absl::StrJoin(unknown, "\n"));
+}
 
 Verdict OnEach(const std::vector<std::string>& hosts, const std::function<Seen(const std::string& host)>& look,
                const std::string& when_good, const std::string& when_bad) {
@@ -58,6 +64,31 @@ Verdict OnEach(const std::vector<std::string>& hosts, const std::function<Seen(c
   }
   verdict.evidence = std::move(evidence);
   return verdict;
+}
+
+Verdict OnEachInspected(const CheckInput& input, const v1::ResourceDescription& resource,
+                        const std::function<Seen(const std::string& node, const v1::ResourceInspection&)>& look,
+                        const std::string& when_good, const std::string& when_bad) {
+  const auto on = [&](const std::string& node) {
+    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
+    return inspected == nullptr ? NotSeen(WhyNotInspected(input, node)) : look(node, *inspected);
+  };
+  return OnEach(NodesOf(input), on, when_good, when_bad);
+}
+
+std::string ValueOn(const ValuesByName& values, const std::string& name, const std::string& node) {
+  const auto found = values.at(name).find(node);
+  return found == values.at(name).end() ? "none" : found->second;
+}
+
+std::vector<std::string> Differing(const ValuesByName& values, const std::vector<std::string>& nodes) {
+  std::vector<std::string> differing;
+  for (const auto& [name, by_node] : values) {
+    std::set<std::string> different;
+    for (const std::string& node : nodes) different.insert(ValueOn(values, name, node));
+    if (different.size() > 1) differing.push_back(name);
+  }
+  return differing;
 }
 
 Verdict SameOnAll(const std::vector<std::string>& hosts,
@@ -132,10 +163,7 @@ const v1::ResourceInspection* InspectionOf(const CheckInput& input, const std::s
                                            const v1::ResourceDescription& resource) {
   const v1::Inspection* const inspection = InspectionOf(input, node);
   if (inspection == nullptr) return nullptr;
-  for (const v1::ResourceInspection& inspected : inspection->resources()) {
-    if (inspected.resource() == resource.name()) return &inspected;
-  }
-  return nullptr;
+  return FindBy(inspection->resources(), &v1::ResourceInspection::resource, resource.name());
 }
 
 std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
@@ -147,10 +175,8 @@ std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
 }
 
 std::optional<std::string> SettingOf(const v1::UnitSettingsFact& unit, const std::string& name) {
-  for (const v1::SettingFact& setting : unit.settings()) {
-    if (setting.name() == name) return setting.value();
-  }
-  return std::nullopt;
+  const v1::SettingFact* const setting = FindBy(unit.settings(), &v1::SettingFact::name, name);
+  return setting == nullptr ? std::nullopt : std::optional(setting->value());
 }
 
 std::vector<v1::InstanceFact> InstancesOf(const CheckInput& input, const v1::ResourceDescription& resource) {

@@ -4,7 +4,9 @@
 
 #include <cstddef>
 #include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +18,9 @@ Verdict Passed(std::string summary);
 Verdict Failed(std::string summary);
 Verdict Unknown(std::string summary);
 
+// `verdict`, which has its evidence, as one that has failed.
+Verdict Failed(Verdict verdict, std::string summary, const std::set<std::string>& hosts = {});
+
 // What one host shows: nullopt where it is not known, and `unknown` says why; otherwise the text is what was seen and
 // `good` whether it is right.
 struct Seen {
@@ -26,10 +31,26 @@ struct Seen {
 Seen Good(std::string text);
 Seen Bad(std::string text);
 Seen NotSeen(std::string why);
+// Good, bad or not seen, as `answer` says.
+Seen SeenAs(v1::Answer answer, std::string text);
+// Of several things on one host: the lines of those that are bad; else of those that are not known; else `good`.
+Seen Worst(const std::vector<std::string>& bad, const std::vector<std::string>& unknown, Seen good);
 
 // Good everywhere: passed. Bad somewhere: failed, with the hosts where it is and what was seen there. Otherwise unknown.
 Verdict OnEach(const std::vector<std::string>& hosts, const std::function<Seen(const std::string& host)>& look,
                const std::string& when_good, const std::string& when_bad);
+
+// The same of the resource's nodes. `look` gets only those that were inspected.
+Verdict OnEachInspected(const CheckInput& input, const v1::ResourceDescription& resource,
+                        const std::function<Seen(const std::string& node, const v1::ResourceInspection&)>& look,
+                        const std::string& when_good, const std::string& when_bad);
+
+// Values by name, and then by node.
+using ValuesByName = std::map<std::string, std::map<std::string, std::string>>;
+// "none" where the node has none.
+std::string ValueOn(const ValuesByName& values, const std::string& name, const std::string& node);
+// The names whose values are not the same on all of `nodes`.
+std::vector<std::string> Differing(const ValuesByName& values, const std::vector<std::string>& nodes);
 
 // Whether all show the same; evidence is every host's value, side by side. nullopt: not known there.
 Verdict SameOnAll(const std::vector<std::string>& hosts,

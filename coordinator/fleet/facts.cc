@@ -28,10 +28,7 @@ const HostView* ConnectedLoadBalancer(const ClusterView& view, const std::string
 const HostView* DcView(const ClusterView& view) { return ConnectedNode(view, QuorateDc(view)); }
 
 const v1::ResourceDescription* FindResource(const v1::ClusterDescription& description, const std::string& resource) {
-  for (const v1::ResourceDescription& described : description.resources()) {
-    if (described.name() == resource) return &described;
-  }
-  return nullptr;
+  return FindBy(description.resources(), &v1::ResourceDescription::name, resource);
 }
 
 const v1::ResourceDescription* FindResource(const ClusterView& view, const std::string& resource) {
@@ -45,6 +42,14 @@ std::vector<const v1::InstanceFact*> InstancesOf(const v1::ClusterFact& fact, co
     if (instance.agent() == agent && !instance.orphaned()) instances.push_back(&instance);
   }
   return instances;
+}
+
+std::set<std::string> PrimitivesOf(const v1::ClusterFact& fact, const v1::ResourceDescription& resource) {
+  std::set<std::string> primitives;
+  for (const v1::InstanceFact* instance : InstancesOf(fact, resource)) {
+    primitives.insert(PrimitiveOf(instance->resource()));
+  }
+  return primitives;
 }
 
 bool IsStarted(const v1::InstanceFact& instance) {
@@ -102,8 +107,7 @@ v1::Answer UnitActive(const HostView& host, const v1::ResourceDescription& resou
 }
 
 bool HoldsLease(const HostView& host, const std::string& id) {
-  return std::any_of(host.report.leases().begin(), host.report.leases().end(),
-                     [&id](const v1::LeaseFact& lease) { return lease.id() == id; });
+  return FindBy(host.report.leases(), &v1::LeaseFact::id, id) != nullptr;
 }
 
 bool IsFaultLease(const v1::LeaseFact& lease) { return FaultOf(lease).has_value(); }
@@ -123,10 +127,7 @@ std::vector<const v1::FailureFact*> FailuresOf(const v1::ClusterFact& fact, cons
 bool IsOthersProbe(const ClusterView& view, const v1::ClusterFact& fact, const v1::FailureFact& failure) {
   const auto& described = view.description.resources();
   return failure.probe() && std::none_of(described.begin(), described.end(), [&](const v1::ResourceDescription& one) {
-           const std::vector<const v1::InstanceFact*> instances = InstancesOf(fact, one);
-           return std::any_of(instances.begin(), instances.end(), [&failure](const v1::InstanceFact* instance) {
-             return PrimitiveOf(instance->resource()) == PrimitiveOf(failure.resource());
-           });
+           return PrimitivesOf(fact, one).contains(PrimitiveOf(failure.resource()));
          });
 }
 
@@ -144,13 +145,22 @@ std::string UnitBehind(const ClusterView& view, const std::string& unit) {
   return unit;
 }
 
+const v1::PortFact* PortOf(const HostView& host, const v1::ResourceDescription& resource, uint32_t port) {
+  for (const v1::PortFact& fact : host.report.ports()) {
+    if (fact.resource() == resource.name() && fact.port() == port) return &fact;
+  }
+  return nullptr;
+}
+
+const v1::HttpFact* HttpOf(const HostView& host, const v1::ResourceDescription& resource) {
+  return FindBy(host.report.http(), &v1::HttpFact::resource, resource.name());
+}
+
 v1::Answer PortsBound(const HostView& host, const v1::ResourceDescription& resource) {
   v1::Answer all = v1::ANSWER_YES;
   for (const uint32_t port : resource.ports()) {
-    v1::Answer bound = v1::ANSWER_UNSPECIFIED;
-    for (const v1::PortFact& fact : host.report.ports()) {
-      if (fact.resource() == resource.name() && fact.port() == port) bound = fact.bound_by_unit();
-    }
+    const v1::PortFact* const fact = PortOf(host, resource, port);
+    const v1::Answer bound = fact == nullptr ? v1::ANSWER_UNSPECIFIED : fact->bound_by_unit();
     if (bound == v1::ANSWER_NO) return v1::ANSWER_NO;
     if (bound != v1::ANSWER_YES) all = v1::ANSWER_UNSPECIFIED;
   }
@@ -158,16 +168,12 @@ v1::Answer PortsBound(const HostView& host, const v1::ResourceDescription& resou
 }
 
 v1::Answer HttpHealthy(const HostView& host, const v1::ResourceDescription& resource) {
-  for (const v1::HttpFact& fact : host.report.http()) {
-    if (fact.resource() == resource.name()) return fact.healthy();
-  }
-  return v1::ANSWER_UNSPECIFIED;
+  const v1::HttpFact* const fact = HttpOf(host, resource);
+  return fact == nullptr ? v1::ANSWER_UNSPECIFIED : fact->healthy();
 }
 
 bool IsBalanced(const v1::ClusterDescription& description, const std::string& resource) {
-  return std::any_of(
-      description.load_balancers().begin(), description.load_balancers().end(),
-      [&resource](const v1::LoadBalancerDescription& balancer) { return balancer.resource() == resource; });
+  return FindBy(description.load_balancers(), &v1::LoadBalancerDescription::resource, resource) != nullptr;
 }
 
 int CountServing(const ClusterView& view, const v1::ClusterFact& fact, const v1::ResourceDescription& resource,
@@ -190,38 +196,47 @@ const v1::LbServerFact* FindServer(const HostView& load_balancer, const std::str
   return nullptr;
 }
 
-bool NamesServer(const v1::ClusterDescription& description, const std::string& load_balancer,
-                 const std::string& target) {
+std::string NodeOfServer(const v1::ClusterDescription& description, const std::string& load_balancer,
+                         const std::string& target) {
   for (const v1::LoadBalancerDescription& lb : description.load_balancers()) {
     if (lb.host() != load_balancer) continue;
     for (const auto& [node, server] : lb.servers()) {
-      if (target == absl::StrCat(lb.backend(), "/", server)) return true;
+      if (target == absl::StrCat(lb.backend(), "/", server)) return node;
     }
   }
-  return false;
+  return "";
 }
 
 std::vector<const v1::LeaseFact*> LeasesOnServers(const ClusterView& view, const HostView& load_balancer) {
   std::vector<const v1::LeaseFact*> leases;
   for (const v1::LeaseFact& lease : load_balancer.report.leases()) {
-    const bool ours = NamesServer(view.description, load_balancer.host, lease.target());
+    const bool ours = !NodeOfServer(view.description, load_balancer.host, lease.target()).empty();
     if (ours || lease.target().empty()) leases.push_back(&lease);
   }
   return leases;
 }
 
 const v1::CibEntryFact* FindCibEntry(const HostView& host, const std::string& id) {
-  for (const v1::CibEntryFact& entry : host.report.cib().ours()) {
-    if (entry.id() == id) return &entry;
-  }
-  return nullptr;
+  return FindBy(host.report.cib().ours(), &v1::CibEntryFact::id, id);
 }
 
 const v1::CibEntryFact* FindLock(const HostView& host) {
-  for (const v1::CibEntryFact& entry : host.report.cib().ours()) {
-    if (entry.kind() == v1::CibEntryFact::KIND_LOCK) return &entry;
-  }
-  return nullptr;
+  return FindBy(host.report.cib().ours(), &v1::CibEntryFact::kind, v1::CibEntryFact::KIND_LOCK);
+}
+
+bool IsLockOf(const v1::CibEntryFact& entry, const ClusterView& view, const std::string& operation_id) {
+  return entry.kind() == v1::CibEntryFact::KIND_LOCK && entry.holder() == view.coordinator_uuid &&
+         entry.operation_id() == operation_id;
+}
+
+std::string ReleaseOfNode(const v1::ReleaseRuleFact& rule, const std::string& node) {
+  const v1::NodeMark* const marked = FindBy(rule.nodes(), &v1::NodeMark::node, node);
+  return marked == nullptr ? "" : marked->release();
+}
+
+bool MayServe(const v1::ReleaseRuleFact& rule, const std::string& node) {
+  const std::string release = ReleaseOfNode(rule, node);
+  return !release.empty() && std::count(rule.allowed().begin(), rule.allowed().end(), release) > 0;
 }
 
 std::string WhyLeasesWouldStay(const v1::CibFact& cib) {

@@ -27,6 +27,8 @@ const v1::ResourceDescription* FindResource(const ClusterView& view, const std::
 
 // The instances that crm_mon shows of the resource: matched by agent, since an existing resource's id is its owner's.
 std::vector<const v1::InstanceFact*> InstancesOf(const v1::ClusterFact& fact, const v1::ResourceDescription& resource);
+// The ids of their primitives.
+std::set<std::string> PrimitivesOf(const v1::ClusterFact& fact, const v1::ResourceDescription& resource);
 bool IsStarted(const v1::InstanceFact& instance);
 // Nodes on which an instance is Started.
 std::set<std::string> StartedOn(const v1::ClusterFact& fact, const v1::ResourceDescription& resource);
@@ -43,6 +45,10 @@ v1::Answer UnitActive(const HostView& host, const v1::ResourceDescription& resou
 v1::Answer PortsBound(const HostView& host, const v1::ResourceDescription& resource);
 v1::Answer HttpHealthy(const HostView& host, const v1::ResourceDescription& resource);
 
+// nullptr: not reported.
+const v1::PortFact* PortOf(const HostView& host, const v1::ResourceDescription& resource, uint32_t port);
+const v1::HttpFact* HttpOf(const HostView& host, const v1::ResourceDescription& resource);
+
 // The description has load balancers for the resource.
 bool IsBalanced(const v1::ClusterDescription& description, const std::string& resource);
 
@@ -56,9 +62,10 @@ int CountServing(const ClusterView& view, const v1::ClusterFact& fact, const v1:
 const v1::LbServerFact* FindServer(const HostView& load_balancer, const std::string& backend,
                                    const std::string& server);
 
-// The description has that server of that load balancer, as the target of its leases names it: "backend/server".
-bool NamesServer(const v1::ClusterDescription& description, const std::string& load_balancer,
-                 const std::string& target);
+// The described node of that server of that load balancer, as the target of its leases names it: "backend/server".
+// Empty: the description has no such server.
+std::string NodeOfServer(const v1::ClusterDescription& description, const std::string& load_balancer,
+                         const std::string& target);
 // The leases on `load_balancer` that hold servers of the view's description. A load balancer may have those of other
 // clusters, too, which are no affair of this one; a lease that names no server may be anybody's, and counts.
 std::vector<const v1::LeaseFact*> LeasesOnServers(const ClusterView& view, const HostView& load_balancer);
@@ -82,6 +89,13 @@ std::string UnitBehind(const ClusterView& view, const std::string& unit);
 const v1::UnitFact* UnitOf(const HostView& host, const v1::ResourceDescription& resource);
 // The operation lock in that CIB; nullptr when there is none.
 const v1::CibEntryFact* FindLock(const HostView& host);
+
+// That operation of this coordinator holds it.
+bool IsLockOf(const v1::CibEntryFact& entry, const ClusterView& view, const std::string& operation_id);
+
+// The rule's release of `node`; empty: it has none.
+std::string ReleaseOfNode(const v1::ReleaseRuleFact& rule, const std::string& node);
+bool MayServe(const v1::ReleaseRuleFact& rule, const std::string& node);
 
 // Why Pacemaker would not notice that a lease has ended, and what to do; empty: it would.
 std::string WhyLeasesWouldStay(const v1::CibFact& cib);

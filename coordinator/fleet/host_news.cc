@@ -1,7 +1,5 @@
 #include "coordinator/fleet/host_news.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "common/unit_process.h"
 #include "coordinator/fleet/membership.h"
@@ -63,8 +61,7 @@ void AddCluster(const v1::ClusterFact& cluster, const HostView& known, std::vect
 }
 
 bool Has(const v1::CibFact& cib, const std::string& location) {
-  return std::any_of(cib.locations().begin(), cib.locations().end(),
-                     [&location](const v1::LocationFact& one) { return one.id() == location; });
+  return FindBy(cib.locations(), &v1::LocationFact::id, location) != nullptr;
 }
 
 // Bans and preferences of operators.

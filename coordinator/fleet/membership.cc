@@ -9,10 +9,7 @@
 namespace jettyfleet {
 
 const v1::ClusterNodeFact* FindMember(const Members& members, const std::string& node) {
-  for (const v1::ClusterNodeFact& member : members) {
-    if (member.name() == node) return &member;
-  }
-  return nullptr;
+  return FindBy(members, &v1::ClusterNodeFact::name, node);
 }
 
 bool IsWhole(const v1::ClusterNodeFact& member) { return member.online() && !member.pending() && !member.unclean(); }

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "coordinator/fleet/facts.h"
 
 namespace jettyfleet {
 namespace {
@@ -63,10 +64,7 @@ std::set<std::string> BackendsOn(const v1::ClusterDescription& description, cons
 }  // namespace
 
 OwnTraffic TrafficOf(const v1::ClusterDescription& description, const std::string& name) {
-  const v1::ResourceDescription* resource = nullptr;
-  for (const v1::ResourceDescription& described : description.resources()) {
-    if (described.name() == name) resource = &described;
-  }
+  const v1::ResourceDescription* const resource = FindResource(description, name);
   if (resource == nullptr) return {};
   if (resource->has_traffic()) return {resource->traffic()};
   const std::string& url = description.traffic().url();

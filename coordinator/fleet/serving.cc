@@ -16,13 +16,6 @@ constexpr int kShownJournalLines = 3;
 
 Serving Said(v1::Answer answer, std::string detail) { return {answer, std::move(detail)}; }
 
-const v1::PortFact* FindPort(const HostView& host, const v1::ResourceDescription& resource, uint32_t port) {
-  for (const v1::PortFact& fact : host.report.ports()) {
-    if (fact.resource() == resource.name() && fact.port() == port) return &fact;
-  }
-  return nullptr;
-}
-
 Serving PortServes(const v1::PortFact* fact, uint32_t port) {
   if (fact == nullptr || fact->bound() == v1::ANSWER_UNSPECIFIED) {
     const std::string why = fact == nullptr ? "" : fact->error();
@@ -102,10 +95,7 @@ Serving ServerFits(const v1::LbServerFact& fact, const v1::ResourceDescription& 
 
 Serving NodeServes(const HostView& host, const v1::ResourceDescription& resource, absl::Time since) {
   if (!host.connected) return Said(v1::ANSWER_UNSPECIFIED, "its agent is not connected");
-  const v1::UnitFact* unit = nullptr;
-  for (const v1::UnitFact& fact : host.report.units()) {
-    if (fact.unit() == absl::StrCat(resource.unit(), ".service")) unit = &fact;
-  }
+  const v1::UnitFact* const unit = FindBy(host.report.units(), &v1::UnitFact::unit, resource.unit() + ".service");
   if (unit == nullptr || unit->active_state().empty() || host.fresh.units < since) {
     return Said(v1::ANSWER_UNSPECIFIED,
                 unit != nullptr && !unit->error().empty() ? unit->error() : "its unit has not been observed yet");
@@ -120,21 +110,18 @@ Serving NodeServes(const HostView& host, const v1::ResourceDescription& resource
     return Said(v1::ANSWER_NO, absl::StrCat("unit ", unit->unit(), " is ", unit->active_state(), result, journal));
   }
   for (const uint32_t port : resource.ports()) {
-    Serving bound = PortServes(FindPort(host, resource, port), port);
+    Serving bound = PortServes(PortOf(host, resource, port), port);
     if (bound.answer != v1::ANSWER_YES) return bound;
   }
-  for (const v1::HttpFact& http : host.report.http()) {
-    if (http.resource() != resource.name()) continue;
-    if (host.fresh.http < since) break;
-    if (http.healthy() == v1::ANSWER_YES) {
-      return Said(v1::ANSWER_YES,
-                  absl::StrCat("active, bound, HTTP ", http.status(), " in ", http.latency_us() / 1000.0, " ms"));
-    }
-    return Said(http.healthy(),
-                absl::StrCat("unit active, port bound, HTTP ",
-                             http.error().empty() ? absl::StrCat("answered ", http.status()) : http.error()));
+  const v1::HttpFact* const http = HttpOf(host, resource);
+  if (http == nullptr || host.fresh.http < since) return Said(v1::ANSWER_UNSPECIFIED, "HTTP has not been checked yet");
+  if (http->healthy() == v1::ANSWER_YES) {
+    return Said(v1::ANSWER_YES,
+                absl::StrCat("active, bound, HTTP ", http->status(), " in ", http->latency_us() / 1000.0, " ms"));
   }
-  return Said(v1::ANSWER_UNSPECIFIED, "HTTP has not been checked yet");
+  return Said(http->healthy(),
+              absl::StrCat("unit active, port bound, HTTP ",
+                           http->error().empty() ? absl::StrCat("answered ", http->status()) : http->error()));
 }
 
 }  // namespace jettyfleet

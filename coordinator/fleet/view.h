@@ -4,6 +4,7 @@
 #define JETTYFLEET_COORDINATOR_FLEET_VIEW_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -107,6 +108,15 @@ std::map<std::string, v1::LbServerFact> ServersOfNode(const ClusterView& view, c
 
 // A clone's instances may be numbered: "jetty:1" is one of "jetty".
 std::string PrimitiveOf(const std::string& instance);
+
+// The first of `all` whose `key` is `wanted`; nullptr: none.
+template <typename Range, typename Key, typename Value>
+const typename Range::value_type* FindBy(const Range& all, Key key, const Value& wanted) {
+  for (const auto& one : all) {
+    if (std::invoke(key, one) == wanted) return &one;
+  }
+  return nullptr;
+}
 
 }  // namespace jettyfleet
 

@@ -62,6 +62,22 @@ std::vector<const IssuedAction*> ActBook::Attempts(const std::string& purpose) c
   return attempts;
 }
 
+const IssuedAction* ActBook::LastAttempt(const std::string& purpose) const {
+  const std::vector<const IssuedAction*> attempts = Attempts(purpose);
+  return attempts.empty() ? nullptr : attempts.back();
+}
+
+bool ActBook::MayHaveRun(const std::string& purpose) const {
+  const std::vector<const IssuedAction*> attempts = Attempts(purpose);
+  return std::any_of(attempts.begin(), attempts.end(),
+                     [](const IssuedAction* attempt) { return !attempt->Answered(v1::ActionResult::OUTCOME_REFUSED); });
+}
+
+absl::Time ActBook::ShownSince(const std::string& purpose) const {
+  const IssuedAction* const last = LastAttempt(purpose);
+  return last == nullptr || !last->ended ? resumed_at : last->ended_at;
+}
+
 absl::Status ActBook::Note(const v1::JournalRecord& record) {
   if (record.has_action_issued()) return NoteIssued(record, this);
   return record.has_action_ended() ? NoteEnded(record, this) : absl::OkStatus();

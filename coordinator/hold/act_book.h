@@ -58,6 +58,13 @@ struct ActBook {
   // All attempts at one purpose, oldest first, without those of past visits.
   std::vector<const IssuedAction*> Attempts(const std::string& purpose) const;
 
+  // nullptr: there was none.
+  const IssuedAction* LastAttempt(const std::string& purpose) const;
+  // Some attempt at it was not refused.
+  bool MayHaveRun(const std::string& purpose) const;
+  // What was read before this does not show how the last attempt came out.
+  absl::Time ShownSince(const std::string& purpose) const;
+
   // Takes the records ActionIssued and ActionEnded; others do not concern it. InvalidArgument: the record does not
   // follow from those before it.
   absl::Status Note(const v1::JournalRecord& record);

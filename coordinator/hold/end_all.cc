@@ -13,6 +13,9 @@
 namespace jettyfleet {
 namespace {
 
+constexpr char kUndoThere[] =
+    "its agent is not connected; run 'jettyfleet-agent undo --all' on that host, which needs no coordinator";
+
 class Plan {
  public:
   Plan(const ClusterView& view, bool take_over, absl::Time now) : view_(view), take_over_(take_over), now_(now) {}
@@ -40,9 +43,7 @@ class Plan {
     if (!asked_hosts_.insert(lb.host()).second) return;
     const HostView* host = ConnectedLoadBalancer(view_, lb.host());
     if (host == nullptr) {
-      AddProblem(
-          absl::StrCat("servers on ", lb.host()),
-          "its agent is not connected; run 'jettyfleet-agent undo --all' on that host, which needs no coordinator");
+      AddProblem(absl::StrCat("servers on ", lb.host()), kUndoThere);
       return;
     }
     for (const v1::LeaseFact* const held : LeasesOnServers(view_, *host)) {
@@ -76,9 +77,7 @@ class Plan {
       const std::string what =
           absl::StrCat(lease.kind(), " of ", lease.target(), " on ", node, ", held by ", lease.id());
       if (!host.connected) {
-        AddProblem(
-            what,
-            "its agent is not connected; run 'jettyfleet-agent undo --all' on that host, which needs no coordinator");
+        AddProblem(what, kUndoThere);
         continue;
       }
       v1::Action action;

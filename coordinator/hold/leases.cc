@@ -121,12 +121,9 @@ absl::Time FreshnessFor(const Lease& lease, const HostView& host) {
 bool IsInForce(const Lease& lease, const HostView& host) {
   if (lease.in_cib) return FindCibEntry(host, lease.id) != nullptr || !host.report.cib().error().empty();
   if (lease.on_node) return HoldsLease(host, lease.id);
-  for (const v1::LbServerFact& fact : host.report.lb_servers()) {
-    if (fact.backend() == lease.backend && fact.server() == lease.server) {
-      return fact.admin_state() != v1::LbServerFact::ADMIN_STATE_READY;
-    }
-  }
-  return true;  // not reported: unknown is not undone
+  const v1::LbServerFact* const server = FindServer(host, lease.backend, lease.server);
+  // Not reported: unknown is not undone.
+  return server == nullptr || server->admin_state() != v1::LbServerFact::ADMIN_STATE_READY;
 }
 
 // An act whose answer is still to come, perhaps to an earlier life of the coordinator, need not be waited for once the

@@ -35,22 +35,9 @@ v1::StopRequested Verdict(v1::StopRequested::Cause cause, std::string reason) {
   return verdict;
 }
 
-bool IsOurs(const v1::CibEntryFact& lock, const Reach& reach) {
-  return lock.holder() == reach.view.coordinator_uuid && lock.operation_id() == reach.book.id;
-}
-
-void Acquire(const HostView& dc, Reach* reach) {
-  v1::Action action;
-  action.mutable_acquire_lock()->set_holder(reach->view.coordinator_uuid);
-  *action.mutable_acquire_lock()->mutable_duration() = ToProto(LockTime(reach->book.change_timeout));
-  reach->Act(dc.host, "", AcquirePurpose(reach->book), action, kCibActionTimeout);
-}
-
-void Renew(const HostView& dc, Reach* reach) {
-  v1::Action action;
-  action.mutable_renew_lock()->set_holder(reach->view.coordinator_uuid);
-  *action.mutable_renew_lock()->mutable_duration() = ToProto(LockTime(reach->book.change_timeout));
-  reach->Act(dc.host, "", RenewPurpose(reach->book), action, kCibActionTimeout);
+void AskForLock(const HostView& dc, bool renews, Reach* reach) {
+  reach->Act(dc.host, "", renews ? RenewPurpose(reach->book) : AcquirePurpose(reach->book),
+             LockRequest(reach->view, renews, LockTime(reach->book.change_timeout)), kCibActionTimeout);
 }
 
 // Waits for a DC with quorum whose facts are recent; nullptr until then, and a verdict once that takes too long. The
@@ -82,13 +69,15 @@ LockVerdict LookForLock(const IssuedAction& last, int attempts, absl::Duration p
   const v1::CibEntryFact* lock = FindLock(*dc);
   // A lock that has ended holds nobody up, and whoever acquires the lock replaces it.
   if (lock != nullptr && lock->has_ends_at() && FromProto(lock->ends_at()) <= reach->now) lock = nullptr;
-  if (lock != nullptr && !IsOurs(*lock, *reach)) return Verdict(v1::StopRequested::CAUSE_GATE, HeldBy(*lock));
+  if (lock != nullptr && !IsLockOf(*lock, reach->view, reach->book.id)) {
+    return Verdict(v1::StopRequested::CAUSE_GATE, HeldBy(*lock));
+  }
   if (attempts >= kForwardAttempts) {
     return Verdict(v1::StopRequested::CAUSE_ACTION_FAILED,
                    absl::StrCat("the agent on ", last.host, " did not answer ", attempts,
                                 " attempts to take the lock; see its log: journalctl -u jettyfleet-agent"));
   }
-  lock != nullptr ? Renew(*dc, reach) : Acquire(*dc, reach);
+  AskForLock(*dc, /*renews=*/lock != nullptr, reach);
   return std::nullopt;
 }
 
@@ -123,8 +112,7 @@ LockLook LookWhetherItStands(Reach* reach) {
 
 // Renews it once half of its time is over, or when somebody has set it back.
 void RenewWhenDue(const LockState& lock, const LockLook& look, Reach* reach) {
-  const std::vector<const IssuedAction*> renewals = reach->book.Attempts(RenewPurpose(reach->book));
-  const IssuedAction* const last = renewals.empty() ? nullptr : renewals.back();
+  const IssuedAction* const last = reach->book.LastAttempt(RenewPurpose(reach->book));
   const bool set_back = IsSetBack(lock, look);
   const absl::Time due = set_back ? reach->now : lock.earliest_end - lock.duration / 2;
   reach->WakeAt(due);
@@ -135,7 +123,7 @@ void RenewWhenDue(const LockState& lock, const LockLook& look, Reach* reach) {
     return;
   }
   const HostView* dc = DcView(reach->view);
-  if (dc != nullptr && dc->fresh.cluster >= reach->book.resumed_at) return Renew(*dc, reach);
+  if (dc != nullptr && dc->fresh.cluster >= reach->book.resumed_at) return AskForLock(*dc, /*renews=*/true, reach);
   reach->AskAllNodes(Reach::Fact::kCluster, kGatePoll, reach->book.resumed_at);
 }
 
@@ -155,7 +143,9 @@ bool AwaitRemoval(const IssuedAction& refused, absl::Duration patience, Reach* r
   reach->Ask(*dc, Reach::Fact::kCib, kGatePoll, refused.ended_at);
   const v1::CibEntryFact* const lock = FindLock(*dc);
   const bool gone = lock == nullptr || !IsOfEndedOperation(*lock, *reach);
-  if (dc->fresh.cib >= refused.ended_at && dc->report.cib().error().empty() && gone) Acquire(*dc, reach);
+  if (dc->fresh.cib >= refused.ended_at && dc->report.cib().error().empty() && gone) {
+    AskForLock(*dc, /*renews=*/false, reach);
+  }
   return true;
 }
 
@@ -185,6 +175,16 @@ LockMove NextForLock(const LockState& lock, const LockLook& look, absl::Time now
 }
 
 absl::Duration LockTime(absl::Duration change_timeout) { return std::max(kLockDuration, 4 * change_timeout); }
+
+v1::Action LockRequest(const ClusterView& view, bool renews, absl::Duration duration) {
+  v1::Action action;
+  const auto fill = [&](auto* act) {
+    act->set_holder(view.coordinator_uuid);
+    *act->mutable_duration() = ToProto(duration);
+  };
+  renews ? fill(action.mutable_renew_lock()) : fill(action.mutable_acquire_lock());
+  return action;
+}
 
 LockState JudgeLock(const ActBook& book) {
   LockState state;
@@ -226,7 +226,7 @@ LockVerdict TakeLock(absl::Duration patience, Reach* reach) {
   }
   if (last == nullptr) {
     LockVerdict verdict;
-    if (const HostView* dc = AwaitDc(patience, reach, &verdict)) Acquire(*dc, reach);
+    if (const HostView* dc = AwaitDc(patience, reach, &verdict)) AskForLock(*dc, /*renews=*/false, reach);
     return verdict;
   }
   if (!last->ended) return std::nullopt;  // its answer, or its deadline, wakes the operation

@@ -58,6 +58,9 @@ LockState JudgeLock(const ActBook& book);
 // For how long it is taken: what is in flight has to end under it. `change_timeout`: as ActBook has it.
 absl::Duration LockTime(absl::Duration change_timeout);
 
+// The action that takes the lock for this coordinator, or that `renews` it.
+v1::Action LockRequest(const ClusterView& view, bool renews, absl::Duration duration);
+
 // Why a change cannot go on for want of its lock; nullopt: nothing speaks against it.
 using LockVerdict = std::optional<v1::StopRequested>;
 

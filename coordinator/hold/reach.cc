@@ -112,6 +112,12 @@ void Reach::AskAllNodes(Fact fact, absl::Duration age, absl::Time since) {
   }
 }
 
+void Reach::LookAtServers(absl::Duration age, absl::Time since) {
+  for (const auto& [name, host] : view.load_balancers) {
+    if (host.connected) Ask(host, Fact::kLbServers, age, since);
+  }
+}
+
 void Reach::WatchCluster(absl::Duration dc_age) {
   const HostView* const dc = DcView(view);
   for (const auto& [name, host] : view.nodes) {

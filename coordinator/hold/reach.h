@@ -71,6 +71,8 @@ class Reach {
   void Ask(const HostView& host, Fact fact, absl::Duration age, absl::Time since = absl::InfinitePast());
   // The same of every node that is connected: who is DC and who is there, when it may have changed.
   void AskAllNodes(Fact fact, absl::Duration age, absl::Time since = absl::InfinitePast());
+  // The same of the servers of every load balancer that is connected.
+  void LookAtServers(absl::Duration age, absl::Time since = absl::InfinitePast());
   // While a node is out: what every node thinks of the cluster. The DC, which sees the others go, is asked more often.
   void WatchCluster(absl::Duration dc_age = kGatePoll);
   // Has no effect for a time that has come.

@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "coordinator/fleet/view.h"
 
 namespace jettyfleet {
 
@@ -29,10 +30,8 @@ std::string IntervalText(int64_t milliseconds) {
 }
 
 std::string MetaValue(const MetaAttributes& attributes, const std::string& name) {
-  for (const v1::MetaAttribute& attribute : attributes) {
-    if (attribute.name() == name) return attribute.value();
-  }
-  return "";
+  const v1::MetaAttribute* const attribute = FindBy(attributes, &v1::MetaAttribute::name, name);
+  return attribute == nullptr ? "" : attribute->value();
 }
 
 std::string MetaInForce(const MetaAttributes& attributes, const v1::CibFact& cib, const std::string& name) {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "common/archive/archive_name.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/plan/cib_values.h"
@@ -19,12 +20,10 @@ namespace jettyfleet {
 namespace {
 
 void AddCleanup(const std::string& resource, const std::string& node, std::string found, Plan* plan) {
-  PlanStep step;
-  step.what = absl::StrCat("clean up the failures of ", resource, node.empty() ? "" : " on ", node);
-  step.found = std::move(found);
-  step.action.mutable_cleanup_resource()->set_resource(resource);
-  step.action.mutable_cleanup_resource()->set_node(node);
-  plan->steps.push_back(std::move(step));
+  v1::Action& action = plan->Add(absl::StrCat("clean up the failures of ", resource, node.empty() ? "" : " on ", node),
+                                 std::move(found));
+  action.mutable_cleanup_resource()->set_resource(resource);
+  action.mutable_cleanup_resource()->set_node(node);
 }
 
 // What is said by a rule, or of resources that a pattern or a set names, is for whoever said it to change.
@@ -46,26 +45,24 @@ void RemarkOnLeftAlone(const v1::LocationFact& location, bool is_wanted_there, P
             plan);
 }
 
+// Fills in an AvoidNode or an AllowNode, as `verb` says.
+template <typename Act>
+void SetConstraint(const char* verb, const std::string& clone, const std::string& node, Act* act) {
+  act->set_id(absl::StrCat("jettyfleet-", verb, "-", clone, "-", node));
+  act->set_resource(clone);
+  act->set_node(node);
+}
+
 void AddAvoid(const std::string& clone, const std::string& node, Plan* plan) {
-  PlanStep step;
-  step.what = absl::StrCat("keep ", clone, " off ", node);
-  step.found = absl::StrCat("the description does not list ", node);
-  v1::AvoidNode* const avoid = step.action.mutable_avoid_node();
-  avoid->set_id(absl::StrCat("jettyfleet-avoid-", clone, "-", node));
-  avoid->set_resource(clone);
-  avoid->set_node(node);
-  plan->steps.push_back(std::move(step));
+  v1::Action& action =
+      plan->Add(absl::StrCat("keep ", clone, " off ", node), absl::StrCat("the description does not list ", node));
+  SetConstraint("avoid", clone, node, action.mutable_avoid_node());
 }
 
 void AddAllow(const std::string& clone, const std::string& node, Plan* plan) {
-  PlanStep step;
-  step.what = absl::StrCat("let ", clone, " run on ", node);
-  step.found = "symmetric-cluster=false: a resource runs only where a constraint allows it";
-  v1::AllowNode* const allow = step.action.mutable_allow_node();
-  allow->set_id(absl::StrCat("jettyfleet-allow-", clone, "-", node));
-  allow->set_resource(clone);
-  allow->set_node(node);
-  plan->steps.push_back(std::move(step));
+  v1::Action& action = plan->Add(absl::StrCat("let ", clone, " run on ", node),
+                                 "symmetric-cluster=false: a resource runs only where a constraint allows it");
+  SetConstraint("allow", clone, node, action.mutable_allow_node());
 }
 
 struct Wanted {
@@ -136,12 +133,6 @@ void PlanOne(const Wanted& wanted, const v1::PrimitiveFact& found, Plan* plan) {
 
 constexpr int64_t kMinusInfinity = -1'000'000;  // to Pacemaker
 
-bool MayServe(const v1::ReleaseRuleFact& rule, const std::string& node) {
-  return std::any_of(rule.nodes().begin(), rule.nodes().end(), [&](const v1::NodeMark& mark) {
-    return mark.node() == node && std::count(rule.allowed().begin(), rule.allowed().end(), mark.release()) > 0;
-  });
-}
-
 }  // namespace
 
 void PlanPlacement(const std::string& clone, const ResourceSituation& situation, const std::set<std::string>& targets,
@@ -171,12 +162,10 @@ void PlanPlacement(const std::string& clone, const ResourceSituation& situation,
       avoided.insert(location.node());
       continue;
     }
-    PlanStep step;
-    step.what = absl::StrCat("remove the constraint ", location.id());
-    step.found = absl::StrCat(location.id(), " keeps ", location.resource(), " off ", location.node(),
-                              ", where the description wants it to run");
-    step.action.mutable_remove_location()->set_id(location.id());
-    plan->steps.push_back(std::move(step));
+    v1::Action& action = plan->Add(absl::StrCat("remove the constraint ", location.id()),
+                                   absl::StrCat(location.id(), " keeps ", location.resource(), " off ", location.node(),
+                                                ", where the description wants it to run"));
+    action.mutable_remove_location()->set_id(location.id());
   }
   if (barred == situation.nodes && plan->refused.empty()) {
     plan->refused =
@@ -293,13 +282,12 @@ void PlanReleases(const std::vector<HoldingRule>& rules, const std::string& clon
   for (const HoldingRule& rule : rules) {
     if (rule.is_described) continue;
     const std::string nodes = absl::StrJoin(rule.nodes, ", ");
-    PlanStep step;
-    step.what = absl::StrCat("remove the release rule ", rule.mark, ", so that ", nodes, " may serve what it has");
-    step.found = absl::StrCat(rule.mark, " keeps ", clone, " off ", nodes,
-                              " and allows no single release of what is described, so no rollout will update that "
-                              "node");
-    step.action.mutable_remove_location()->set_id(rule.mark);
-    plan->steps.push_back(std::move(step));
+    v1::Action& action =
+        plan->Add(absl::StrCat("remove the release rule ", rule.mark, ", so that ", nodes, " may serve what it has"),
+                  absl::StrCat(rule.mark, " keeps ", clone, " off ", nodes,
+                               " and allows no single release of what is described, so no rollout will update that "
+                               "node"));
+    action.mutable_remove_location()->set_id(rule.mark);
   }
 }
 

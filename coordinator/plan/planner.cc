@@ -24,10 +24,8 @@ std::set<std::string> ActiveOutside(const std::string& unit, const ClusterView& 
   }
   std::set<std::string> outside;
   for (const auto& [node, host] : view.nodes) {
-    for (const v1::UnitFact& fact : host.report.units()) {
-      const bool active = fact.unit() == absl::StrCat(unit, ".service") && fact.active_state() == "active";
-      if (active && !managed.contains(node)) outside.insert(node);
-    }
+    const v1::UnitFact* const fact = FindBy(host.report.units(), &v1::UnitFact::unit, unit + ".service");
+    if (fact != nullptr && fact->active_state() == "active" && !managed.contains(node)) outside.insert(node);
   }
   return outside;
 }
@@ -58,13 +56,11 @@ void PlanUnits(const v1::ResourceDescription& resource, const std::set<std::stri
     for (const v1::UnitFact& fact : host.report.units()) {
       if (fact.unit() != absl::StrCat(resource.unit(), ".service")) continue;
       if (fact.unit_file_state() != "enabled" && fact.unit_file_state() != "enabled-runtime") continue;
-      PlanStep step;
-      step.what = absl::StrCat("disable ", resource.unit(), " at boot on ", node);
-      step.found = absl::StrCat(fact.unit(), " is ", fact.unit_file_state(),
-                                " there: systemd would start it at boot, without the cluster");
-      step.host = node;
-      step.action.mutable_disable_unit()->set_unit(resource.unit());
-      plan->steps.push_back(std::move(step));
+      v1::Action& action = plan->Add(absl::StrCat("disable ", resource.unit(), " at boot on ", node),
+                                     absl::StrCat(fact.unit(), " is ", fact.unit_file_state(),
+                                                  " there: systemd would start it at boot, without the cluster"),
+                                     node);
+      action.mutable_disable_unit()->set_unit(resource.unit());
     }
   }
 }
@@ -138,16 +134,14 @@ std::set<std::string> AllowedNodes(const v1::ClusterDescription& description, co
   std::set<std::string> nodes = AllowedNodes(description, view);
   const std::string dc = QuorateDc(view);
   if (dc.empty()) return nodes;
-  bool is_balanced = false;
   std::set<std::string> reached;
   for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
     if (balancer.resource() != resource.name()) continue;
-    is_balanced = true;
     for (const auto& [node, server] : balancer.servers()) reached.insert(node);
   }
   const v1::CibFact& cib = view.nodes.at(dc).report.cib();
   const v1::PrimitiveFact* const found = FindResource(resource, cib);
-  if (!is_balanced || found == nullptr) return nodes;
+  if (!IsBalanced(description, resource.name()) || found == nullptr) return nodes;
   std::erase_if(nodes, [&](const std::string& node) {
     return !reached.contains(node) && !WhyNotOn(node, NamesOf(*found), cib).empty();
   });

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "coordinator/fleet/view.h"
@@ -30,6 +31,11 @@ struct Plan {
   std::string refused_path;
   // What differs where the description does not speak, or is another's to change; one line each.
   std::vector<std::string> remarks;
+
+  // Appends a step, whose action is to be filled in.
+  v1::Action& Add(std::string what, std::string found, std::string host = "") {
+    return steps.emplace_back(PlanStep{std::move(what), std::move(found), std::move(host)}).action;
+  }
 };
 
 // All that brings `view` into line with `description`, in the order in which it is to be done. No steps and no refusal:

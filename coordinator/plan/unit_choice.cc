@@ -63,8 +63,7 @@ absl::Status ChooseUnits(const ClusterView& view, v1::ClusterDescription* descri
   const std::set<std::string> nodes = AllowedNodes(*description, view);
   if (nodes.empty()) return absl::FailedPreconditionError(DcClaims(view));
   for (const std::string& node : nodes) {
-    const auto host = view.nodes.find(node);
-    if (host == view.nodes.end() || !host->second.connected) {
+    if (ConnectedNode(view, node) == nullptr) {
       return absl::FailedPreconditionError(absl::StrCat("the Jetty unit of ", node,
                                                         " is unknown, because its agent is not connected; ",
                                                         "run 'systemctl status jettyfleet-agent' on ", node));

@@ -142,11 +142,8 @@ constexpr absl::Duration kOthersAnswer = absl::Seconds(4);
 // nullptr: nothing is known of it now.
 const v1::UnitFact* KnownUnit(const HostView& host, const v1::ResourceDescription& resource) {
   if (!host.connected) return nullptr;
-  const std::string unit = absl::StrCat(resource.unit(), ".service");
-  for (const v1::UnitFact& fact : host.report.units()) {
-    if (fact.unit() == unit && !fact.active_state().empty()) return &fact;
-  }
-  return nullptr;
+  const v1::UnitFact* const unit = FindBy(host.report.units(), &v1::UnitFact::unit, resource.unit() + ".service");
+  return unit == nullptr || unit->active_state().empty() ? nullptr : unit;
 }
 
 }  // namespace

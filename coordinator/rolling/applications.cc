@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/rolling/scenario.h"
 
@@ -18,11 +19,7 @@ bool IsOfOthers(const v1::DrillSpec& spec, const ClusterView& view, const v1::Cl
   if (TakesWholeNodes(spec)) return false;
   const auto& resources = view.description.resources();
   return std::any_of(resources.begin(), resources.end(), [&](const v1::ResourceDescription& resource) {
-    if (resource.name() == spec.resource()) return false;
-    const std::vector<const v1::InstanceFact*> instances = InstancesOf(fact, resource);
-    return std::any_of(instances.begin(), instances.end(), [&failure](const v1::InstanceFact* instance) {
-      return PrimitiveOf(instance->resource()) == PrimitiveOf(failure.resource());
-    });
+    return resource.name() != spec.resource() && PrimitivesOf(fact, resource).contains(PrimitiveOf(failure.resource()));
   });
 }
 
@@ -65,9 +62,9 @@ std::set<std::string> HoldersBefore(const Operation& operation, const NodeVisit&
   std::set<std::string> holders = application.holders;
   for (const NodeVisit& earlier : operation.visits) {
     if (earlier.node == visit.node) break;
-    if (WentTo(earlier, application).empty()) continue;
+    if (SeenOf(earlier, application).instance_went_to.empty()) continue;
     holders.erase(earlier.node);
-    holders.insert(WentTo(earlier, application));
+    holders.insert(SeenOf(earlier, application).instance_went_to);
   }
   return holders;
 }
@@ -87,19 +84,13 @@ std::vector<Application> ApplicationsOn(const Operation& operation, const Cluste
   return applications;
 }
 
-absl::Time ReachedBy(const NodeVisit& visit, const Application& application, v1::NodeStep step) {
-  if (application.is_own) return visit.Reached(step);
-  const auto other = visit.others.find(application.resource->name());
-  if (other == visit.others.end()) return absl::InfinitePast();
-  const auto found = other->second.reached.find(step);
-  return found == other->second.reached.end() ? absl::InfinitePast() : found->second;
+const Milestones& SeenOf(const NodeVisit& visit, const Application& application) {
+  return application.is_own ? visit : visit.Other(application.resource->name());
 }
 
-const std::string& WentTo(const NodeVisit& visit, const Application& application) {
-  static const std::string& nowhere = *new std::string();
-  if (application.is_own) return visit.instance_went_to;
-  const auto other = visit.others.find(application.resource->name());
-  return other == visit.others.end() ? nowhere : other->second.instance_went_to;
+bool ServesAgain(const NodeVisit& visit, const Application& application) {
+  const Milestones& seen = SeenOf(visit, application);
+  return seen.HasReached(v1::NODE_STEP_HTTP_READY) || !seen.instance_went_to.empty();
 }
 
 std::vector<HeldServer> ServersToHold(const Operation& operation, const ClusterView& view, const NodeVisit& visit) {

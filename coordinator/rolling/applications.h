@@ -46,10 +46,10 @@ bool HadInstance(const Operation& operation, const NodeVisit& visit);
 // Those of them that had one on the visited node.
 std::vector<Application> ApplicationsOn(const Operation& operation, const ClusterView& view, const NodeVisit& visit);
 
-// What was seen of its instance on the visited node. InfinitePast: nothing, yet.
-absl::Time ReachedBy(const NodeVisit& visit, const Application& application, v1::NodeStep step);
-// The spare that it stays on; empty: none.
-const std::string& WentTo(const NodeVisit& visit, const Application& application);
+// What was seen of its instance on the visited node.
+const Milestones& SeenOf(const NodeVisit& visit, const Application& application);
+// It answers there again, or stays on a spare.
+bool ServesAgain(const NodeVisit& visit, const Application& application);
 
 // A server of an application that leaves the node. Its place among all of them is part of lease and action ids.
 struct HeldServer : ServerRef {

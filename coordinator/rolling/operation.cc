@@ -5,6 +5,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/view.h"
 
 namespace jettyfleet {
 namespace {
@@ -84,63 +85,31 @@ absl::Status ApplyStep(const v1::JournalRecord& record, Operation* operation) {
   return absl::OkStatus();
 }
 
-absl::Status ApplyMilestone(const v1::JournalRecord& record, Operation* operation) {
-  const v1::MilestoneReached& reached = record.milestone_reached();
-  NodeVisit* visit = FindVisit(operation, reached.node());
-  if (visit == nullptr) return DoesNotFollow(record, absl::StrCat("node ", reached.node(), " is not being visited"));
-  if (!reached.resource().empty()) {
-    OtherInstance& other = visit->others[reached.resource()];
-    other.reached.emplace(reached.step(), FromProto(record.at()));
-    if (!reached.instance_went_to().empty()) other.instance_went_to = reached.instance_went_to();
-    return absl::OkStatus();
+// The node whose visit the record belongs to.
+const std::string& VisitedBy(const v1::JournalRecord& record) {
+  if (record.has_milestone_reached()) return record.milestone_reached().node();
+  if (record.has_audit_baseline_taken()) return record.audit_baseline_taken().node();
+  if (record.has_transition_predicted()) return record.transition_predicted().node();
+  return record.has_audit_ended() ? record.audit_ended().node() : record.node_ended().report().node();
+}
+
+absl::Status ApplyToVisit(const v1::JournalRecord& record, Operation* operation) {
+  NodeVisit* const visit = FindVisit(operation, VisitedBy(record));
+  if (visit == nullptr) return DoesNotFollow(record, absl::StrCat("node ", VisitedBy(record), " is not being visited"));
+  if (record.has_audit_baseline_taken()) visit->audit_baseline = record.audit_baseline_taken().baseline();
+  if (record.has_transition_predicted()) visit->predicted = record.transition_predicted().predicted();
+  if (record.has_audit_ended()) visit->audit = record.audit_ended();
+  if (record.has_milestone_reached()) {
+    const v1::MilestoneReached& reached = record.milestone_reached();
+    Milestones& seen = reached.resource().empty() ? *visit : visit->others[reached.resource()];
+    seen.reached.emplace(reached.step(), FromProto(record.at()));
+    if (!reached.instance_went_to().empty()) seen.instance_went_to = reached.instance_went_to();
   }
-  visit->reached.emplace(reached.step(), FromProto(record.at()));
-  if (!reached.instance_went_to().empty()) visit->instance_went_to = reached.instance_went_to();
-  return absl::OkStatus();
-}
-
-// The visit of that node, for what belongs to a visit; nullptr after `status` says why there is none.
-NodeVisit* VisitOf(const v1::JournalRecord& record, const std::string& node, Operation* operation,
-                   absl::Status* status) {
-  NodeVisit* const visit = FindVisit(operation, node);
-  if (visit == nullptr) *status = DoesNotFollow(record, absl::StrCat("node ", node, " is not being visited"));
-  return visit;
-}
-
-absl::Status ApplyBaseline(const v1::JournalRecord& record, Operation* operation) {
-  absl::Status status;
-  NodeVisit* const visit = VisitOf(record, record.audit_baseline_taken().node(), operation, &status);
-  if (visit != nullptr) visit->audit_baseline = record.audit_baseline_taken().baseline();
-  return status;
-}
-
-absl::Status ApplyPredicted(const v1::JournalRecord& record, Operation* operation) {
-  absl::Status status;
-  NodeVisit* const visit = VisitOf(record, record.transition_predicted().node(), operation, &status);
-  if (visit != nullptr) visit->predicted = record.transition_predicted().predicted();
-  return status;
-}
-
-absl::Status ApplyAuditEnded(const v1::JournalRecord& record, Operation* operation) {
-  const std::string& node = record.audit_ended().node();
-  if (node.empty()) {
-    if (operation->Current() != nullptr) return DoesNotFollow(record, "a node is still being visited");
-    operation->audit = record.audit_ended();
-    return absl::OkStatus();
+  if (record.has_node_ended()) {
+    visit->ended = true;
+    visit->ended_at = FromProto(record.at());
+    visit->report = record.node_ended().report();
   }
-  absl::Status status;
-  NodeVisit* const visit = VisitOf(record, node, operation, &status);
-  if (visit != nullptr) visit->audit = record.audit_ended();
-  return status;
-}
-
-absl::Status ApplyNodeEnded(const v1::JournalRecord& record, Operation* operation) {
-  const v1::NodeReport& report = record.node_ended().report();
-  NodeVisit* visit = FindVisit(operation, report.node());
-  if (visit == nullptr) return DoesNotFollow(record, absl::StrCat("node ", report.node(), " is not being visited"));
-  visit->ended = true;
-  visit->ended_at = FromProto(record.at());
-  visit->report = report;
   return absl::OkStatus();
 }
 
@@ -151,9 +120,15 @@ absl::Time NodeVisit::Entered(v1::NodeStep wanted) const {
   return found == entered.end() ? absl::InfinitePast() : found->second;
 }
 
-absl::Time NodeVisit::Reached(v1::NodeStep wanted) const {
+absl::Time Milestones::Reached(v1::NodeStep wanted) const {
   const auto found = reached.find(wanted);
   return found == reached.end() ? absl::InfinitePast() : found->second;
+}
+
+const Milestones& NodeVisit::Other(const std::string& resource) const {
+  static const Milestones& none = *new Milestones();
+  const auto other = others.find(resource);
+  return other == others.end() ? none : other->second;
 }
 
 std::vector<const NodeVisit*> Operation::UnderWay() const {
@@ -170,12 +145,7 @@ std::set<std::string> Operation::NodesUnderWay() const {
   return nodes;
 }
 
-const NodeVisit* Operation::Current() const {
-  for (const NodeVisit& visit : visits) {
-    if (!visit.ended) return &visit;
-  }
-  return nullptr;
-}
+const NodeVisit* Operation::Current() const { return FindBy(visits, &NodeVisit::ended, false); }
 
 bool Operation::IsBusyForOthers(const std::string& host, const std::string& node) const {
   std::set<std::string> others = NodesUnderWay();
@@ -233,7 +203,10 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kStepEntered:
       return ApplyStep(record, operation);
     case v1::JournalRecord::kMilestoneReached:
-      return ApplyMilestone(record, operation);
+    case v1::JournalRecord::kAuditBaselineTaken:
+    case v1::JournalRecord::kTransitionPredicted:
+    case v1::JournalRecord::kNodeEnded:
+      return ApplyToVisit(record, operation);
     case v1::JournalRecord::kActionIssued:
     case v1::JournalRecord::kActionEnded:
       return operation->Note(record);
@@ -242,18 +215,15 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
       operation->stop = record.stop_requested();
       operation->stop_at = FromProto(record.at());
       return absl::OkStatus();
-    case v1::JournalRecord::kAuditBaselineTaken:
-      return ApplyBaseline(record, operation);
-    case v1::JournalRecord::kTransitionPredicted:
-      return ApplyPredicted(record, operation);
     case v1::JournalRecord::kAuditBegan:
       if (operation->Current() != nullptr) return DoesNotFollow(record, "a node is still being visited");
       operation->audit_began_at = FromProto(record.at());
       return absl::OkStatus();
     case v1::JournalRecord::kAuditEnded:
-      return ApplyAuditEnded(record, operation);
-    case v1::JournalRecord::kNodeEnded:
-      return ApplyNodeEnded(record, operation);
+      if (!record.audit_ended().node().empty()) return ApplyToVisit(record, operation);
+      if (operation->Current() != nullptr) return DoesNotFollow(record, "a node is still being visited");
+      operation->audit = record.audit_ended();
+      return absl::OkStatus();
     case v1::JournalRecord::kOperationResumed:
       ++(record.operation_resumed().was_cut_off() ? operation->cut_offs : operation->resumes);
       operation->resumed_at = FromProto(record.at());
@@ -289,8 +259,12 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
   return DoesNotFollow(record, "its kind is unknown");
 }
 
+std::string PurposeOn(const Operation& operation, const std::string& node, absl::string_view what) {
+  return absl::StrCat(operation.id, "/", node, "/", what);
+}
+
 std::string ActPurpose(const Operation& operation, const NodeVisit& visit) {
-  return absl::StrCat(operation.id, "/", visit.node, "/act");
+  return PurposeOn(operation, visit.node, "act");
 }
 
 bool IsOperationId(const std::string& id) {

@@ -17,24 +17,27 @@
 
 namespace jettyfleet {
 
-// Of another resource that leaves the visited node together with the operation's own.
-struct OtherInstance {
-  std::map<v1::NodeStep, absl::Time> reached;  // milestones
-  std::string instance_went_to;
+// What was seen of one resource that leaves the visited node.
+struct Milestones {
+  std::map<v1::NodeStep, absl::Time> reached;
+  std::string instance_went_to;  // the spare that it stays on; empty: none
+
+  // InfinitePast when it was not.
+  absl::Time Reached(v1::NodeStep wanted) const;
+  bool HasReached(v1::NodeStep wanted) const { return reached.count(wanted) > 0; }
 };
 
-struct NodeVisit {
+// Its own milestones are those of the operation's own resource.
+struct NodeVisit : Milestones {
   std::string node;
   // The node whose visit had begun before and which it goes along with; empty: none, or it is the first itself.
   std::string along_with;
   v1::NodeStep step = v1::NODE_STEP_WAITING;
   // When its turn came. Unspecified: it served, as far as anybody knew.
   v1::NodeHealth health = v1::NODE_HEALTH_UNSPECIFIED;
-  // When each step was first entered, and each milestone seen.
+  // When each step was first entered.
   std::map<v1::NodeStep, absl::Time> entered;
-  std::map<v1::NodeStep, absl::Time> reached;
-  std::string instance_went_to;
-  std::map<std::string, OtherInstance> others;  // by resource
+  std::map<std::string, Milestones> others;  // of other resources that leave with it, by name
   // Before it was touched; what Pacemaker was to do; and what was found afterwards.
   std::optional<v1::AuditBaseline> audit_baseline;
   std::optional<v1::PredictedTransition> predicted;
@@ -47,8 +50,8 @@ struct NodeVisit {
   const std::string& Group() const { return along_with.empty() ? node : along_with; }
   // InfinitePast when it was not.
   absl::Time Entered(v1::NodeStep wanted) const;
-  absl::Time Reached(v1::NodeStep wanted) const;
-  bool HasReached(v1::NodeStep wanted) const { return reached.count(wanted) > 0; }
+  // One of `others`; without any where nothing was seen of it.
+  const Milestones& Other(const std::string& resource) const;
 };
 
 struct Operation : ActBook {
@@ -101,6 +104,9 @@ struct Operation : ActBook {
 // Folds one record into `operation`; OperationBegan must be the first. InvalidArgument: the record does not follow from
 // those before it (another operation's, an unknown action's answer, after the end); `operation` is then unchanged.
 absl::Status Apply(const v1::JournalRecord& record, Operation* operation);
+
+// "OPERATION/NODE/WHAT": what an action of a visit is for.
+std::string PurposeOn(const Operation& operation, const std::string& node, absl::string_view what);
 
 // What the act that takes a node out, or breaks it, is for.
 std::string ActPurpose(const Operation& operation, const NodeVisit& visit);

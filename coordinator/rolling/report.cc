@@ -24,13 +24,6 @@
 namespace jettyfleet {
 namespace {
 
-// Unset while either end has not been seen.
-void SetSpan(absl::Time from, absl::Time to, google::protobuf::Duration* (*field)(v1::NodeReport*),
-             v1::NodeReport* report) {
-  if (from == absl::InfinitePast() || to == absl::InfinitePast() || to < from) return;
-  *field(report) = ToProto(to - from);
-}
-
 bool WasDc(const Operation& operation, const NodeVisit& visit) {
   for (const IssuedAction& action : operation.actions) {
     // Acts on the cluster go to the DC's agent.
@@ -114,30 +107,18 @@ v1::NodeReport BuildNodeReport(const Operation& operation, const NodeVisit& visi
   report.set_was_dc(WasDc(operation, visit) || visit.HasReached(v1::NODE_STEP_IS_DC));
   const absl::Time began = visit.Entered(v1::NODE_STEP_GATE);
   if (began != absl::InfinitePast()) *report.mutable_began_at() = ToProto(began);
-  SetSpan(
-      visit.Entered(v1::NODE_STEP_DRAIN), visit.Reached(v1::NODE_STEP_MAINT), [](R* r) { return r->mutable_drain(); },
-      &report);
-  SetSpan(
-      visit.Entered(v1::NODE_STEP_ACT), visit.Reached(v1::NODE_STEP_LEAVE), [](R* r) { return r->mutable_leave(); },
-      &report);
+  SetSpan(visit.Entered(v1::NODE_STEP_DRAIN), visit.Reached(v1::NODE_STEP_MAINT), &R::mutable_drain, &report);
+  SetSpan(visit.Entered(v1::NODE_STEP_ACT), visit.Reached(v1::NODE_STEP_LEAVE), &R::mutable_leave, &report);
   const absl::Time acted = ActedAt(operation, visit);
-  SetSpan(
-      acted, visit.Reached(v1::NODE_STEP_NOTICED), [](R* r) { return r->mutable_noticed(); }, &report);
-  SetSpan(
-      acted, visit.Reached(v1::NODE_STEP_NEW_DC), [](R* r) { return r->mutable_new_dc(); }, &report);
+  SetSpan(acted, visit.Reached(v1::NODE_STEP_NOTICED), &R::mutable_noticed, &report);
+  SetSpan(acted, visit.Reached(v1::NODE_STEP_NEW_DC), &R::mutable_new_dc, &report);
   const absl::Time back = visit.Entered(v1::NODE_STEP_RESTORE);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_CLUSTER_START), [](R* r) { return r->mutable_return_cluster(); }, &report);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_UNIT_ACTIVE), [](R* r) { return r->mutable_return_unit(); }, &report);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_PORT_BOUND), [](R* r) { return r->mutable_return_port(); }, &report);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_HTTP_READY), [](R* r) { return r->mutable_return_http(); }, &report);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_LB_READY), [](R* r) { return r->mutable_return_lb(); }, &report);
-  SetSpan(
-      back, visit.Reached(v1::NODE_STEP_CLUSTER_IDLE), [](R* r) { return r->mutable_return_idle(); }, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_CLUSTER_START), &R::mutable_return_cluster, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_UNIT_ACTIVE), &R::mutable_return_unit, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_PORT_BOUND), &R::mutable_return_port, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_HTTP_READY), &R::mutable_return_http, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_LB_READY), &R::mutable_return_lb, &report);
+  SetSpan(back, visit.Reached(v1::NODE_STEP_CLUSTER_IDLE), &R::mutable_return_idle, &report);
   const auto baseline = traffic.windows.find(BaselineWindow(operation, visit));
   if (baseline != traffic.windows.end()) *report.mutable_baseline() = baseline->second;
   const auto felt = traffic.windows.find(VisitWindow(visit));
@@ -304,9 +285,7 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
     *report.add_nodes() = visit.ended ? visit.report : BuildNodeReport(operation, visit, view, traffic);
   }
   for (const std::string& node : operation.nodes) {
-    bool visited = false;
-    for (const NodeVisit& visit : operation.visits) visited = visited || visit.node == node;
-    if (visited) continue;
+    if (FindBy(operation.visits, &NodeVisit::node, node) != nullptr) continue;
     v1::NodeReport* waiting = report.add_nodes();
     waiting->set_node(node);
     waiting->set_step(v1::NODE_STEP_WAITING);

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "common/proto_time.h"
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/rolling/operation.h"
@@ -24,6 +25,13 @@ v1::OperationState Outcome(const Operation& operation);
 // What the numbers do not say: sessions in memory, a restarted coordinator, traffic that was not measured.
 std::vector<std::string> Remarks(const Operation& operation, const ClusterView& view,
                                  const v1::TrafficSummary& traffic);
+
+// Sets a field of the report to the time from `from` to `to`; leaves it unset while either has not been seen.
+template <typename AnyReport>
+void SetSpan(absl::Time from, absl::Time to, google::protobuf::Duration* (AnyReport::*field)(), AnyReport* report) {
+  if (from == absl::InfinitePast() || to < from) return;
+  *(report->*field)() = ToProto(to - from);
+}
 
 }  // namespace jettyfleet
 

@@ -1,5 +1,7 @@
 #include "coordinator/rolling/turn.h"
 
+#include "absl/strings/str_cat.h"
+
 namespace jettyfleet {
 
 void Turn::PlanNodes(const std::vector<std::string>& nodes, const std::vector<std::string>& instance_nodes,
@@ -61,6 +63,14 @@ void Turn::Stop(v1::StopRequested::Cause cause, const std::string& reason) {
   v1::StopRequested* stop = Record(reason).mutable_stop_requested();
   stop->set_cause(cause);
   stop->set_reason(reason);
+}
+
+Goal Turn::Pursue(const std::string& purpose, absl::Time fresh, bool seen, absl::string_view what) {
+  const Goal goal = JudgeGoal(op, purpose, fresh, seen);
+  if (goal != Goal::kGaveUp) return goal;
+  Stop(v1::StopRequested::CAUSE_ACTION_FAILED, absl::StrCat("the agent on ", op.LastAttempt(purpose)->host, " did not ",
+                                                            what, "; see its log: journalctl -u jettyfleet-agent"));
+  return goal;
 }
 
 void Turn::Pause(const std::string& by) { Record(by).mutable_operation_paused()->set_by(by); }

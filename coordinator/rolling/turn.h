@@ -61,6 +61,8 @@ class Turn : public Reach {
   void BeginAudit();
   void EndAudit(const v1::AuditEnded& audit);
   void Stop(v1::StopRequested::Cause cause, const std::string& reason);
+  // JudgeGoal, which stops the operation where it gives up: "the agent on HOST did not WHAT".
+  Goal Pursue(const std::string& purpose, absl::Time fresh, bool seen, absl::string_view what = "answer");
   void Pause(const std::string& by);
   void Continue(const std::string& by);
   void EndOperation(const v1::OperationEnded& end);

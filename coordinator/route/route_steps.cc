@@ -90,8 +90,7 @@ class Reconciler {
 
   void SetState(const ServerRef& server, v1::LbServerFact::AdminState state, std::string found,
                 absl::Duration duration) {
-    RouteStep& step =
-        plan_.steps.emplace_back(SetServerStep(server, state, ServerLeaseId(change_id_, view_, server.Name())));
+    RouteStep& step = plan_.steps.emplace_back(SetServerStep(server, state, change_id_, view_));
     step.found = std::move(found);
     v1::SetLbServer& set = *step.action.mutable_set_lb_server();
     if (duration > absl::ZeroDuration()) *set.mutable_duration() = ToProto(duration);
@@ -150,9 +149,20 @@ class Reconciler {
   ReconcilePlan plan_;
 };
 
+std::string ServerLeaseId(const std::string& change_id, const ClusterView& view, const std::string& server_name) {
+  const std::vector<ServerRef> servers = ServersOf(view);
+  for (std::size_t i = 0; i < servers.size(); ++i) {
+    if (servers[i].Name() != server_name) continue;
+    const v1::LeaseFact* const lease = servers[i].Lease(kServerLease);
+    return lease != nullptr ? lease->id() : absl::StrCat("jettyfleet-", change_id, "-lb", i);
+  }
+  return absl::StrCat("jettyfleet-", change_id);
+}
+
 }  // namespace
 
-RouteStep SetServerStep(const ServerRef& server, v1::LbServerFact::AdminState state, const std::string& lease_id) {
+RouteStep SetServerStep(const ServerRef& server, v1::LbServerFact::AdminState state, const std::string& change_id,
+                        const ClusterView& view) {
   RouteStep step;
   step.host = server.host;
   step.what = absl::StrCat(server.Name(), ": ", AdminWord(state));
@@ -160,7 +170,7 @@ RouteStep SetServerStep(const ServerRef& server, v1::LbServerFact::AdminState st
   set->set_backend(server.backend);
   set->set_server(server.server);
   set->set_state(state);
-  set->set_lease_id(lease_id);
+  set->set_lease_id(ServerLeaseId(change_id, view, server.Name()));
   return step;
 }
 
@@ -186,16 +196,6 @@ std::optional<ServerRef> TakenOutBy(const RouteStep& step, const ClusterView& vi
     return is_out ? std::nullopt : std::optional<ServerRef>(std::move(server));
   }
   return std::nullopt;
-}
-
-std::string ServerLeaseId(const std::string& change_id, const ClusterView& view, const std::string& server_name) {
-  const std::vector<ServerRef> servers = ServersOf(view);
-  for (std::size_t i = 0; i < servers.size(); ++i) {
-    if (servers[i].Name() != server_name) continue;
-    const v1::LeaseFact* const lease = servers[i].Lease(kServerLease);
-    return lease != nullptr ? lease->id() : absl::StrCat("jettyfleet-", change_id, "-lb", i);
-  }
-  return absl::StrCat("jettyfleet-", change_id);
 }
 
 ReconcilePlan PlanReconcile(const ClusterView& view, const std::string& change_id, bool take_over, absl::Time since,

@@ -23,17 +23,15 @@ struct RouteStep {
   v1::Action action;
 };
 
-// Puts the server into that state, under that lease.
-RouteStep SetServerStep(const ServerRef& server, v1::LbServerFact::AdminState state, const std::string& lease_id);
+// Puts the server into that state, under the lease of ours that is on it, or a new one named after the change.
+RouteStep SetServerStep(const ServerRef& server, v1::LbServerFact::AdminState state, const std::string& change_id,
+                        const ClusterView& view);
 
 // Gives the server the weight that its load balancer's configuration has, and ends that lease. Empty: there is none.
 RouteStep ConfiguredWeightStep(const ServerRef& server, const std::string& lease_id);
 
 // The server that the step takes out of service, or further out; nullopt: none.
 std::optional<ServerRef> TakenOutBy(const RouteStep& step, const ClusterView& view);
-
-// The lease that a change may use on a server: the one of ours that is on it, or a new one named after the change.
-std::string ServerLeaseId(const std::string& change_id, const ClusterView& view, const std::string& server_name);
 
 struct RouteRemark {
   std::string subject;

@@ -47,13 +47,11 @@ std::string WhyNotServing(const ClusterView& view, const ServerRef& server, absl
 std::string WhatItAnswered(const ClusterView& view, const v1::ResourceDescription& resource, const std::string& node) {
   const HostView* const host = ConnectedNode(view, node);
   if (host == nullptr) return "its agent is not connected";
-  for (const v1::HttpFact& fact : host->report.http()) {
-    if (fact.resource() != resource.name() || fact.healthy() != v1::ANSWER_NO) continue;
-    if (fact.status() == 0) return absl::StrCat("its agent got no HTTP answer: ", fact.error());
-    return absl::StrCat("its agent got HTTP status ", fact.status(),
-                        fact.body_matches() == v1::ANSWER_NO ? " and a different body" : "");
-  }
-  return "its agent has not reported an answer";
+  const v1::HttpFact* const fact = HttpOf(*host, resource);
+  if (fact == nullptr || fact->healthy() != v1::ANSWER_NO) return "its agent has not reported an answer";
+  if (fact->status() == 0) return absl::StrCat("its agent got no HTTP answer: ", fact->error());
+  return absl::StrCat("its agent got HTTP status ", fact->status(),
+                      fact->body_matches() == v1::ANSWER_NO ? " and a different body" : "");
 }
 
 }  // namespace

@@ -46,14 +46,6 @@ std::string WhatToDo(const ClusterView& view, const v1::ClusterFact& fact, const
   return absl::StrCat("pcs resource cleanup ", failure.resource());
 }
 
-v1::VerifyFinding Finding(std::string subject, v1::Answer passed, std::string detail) {
-  v1::VerifyFinding finding;
-  finding.set_subject(std::move(subject));
-  finding.set_passed(passed);
-  finding.set_detail(std::move(detail));
-  return finding;
-}
-
 v1::VerifyFinding JudgeQuorum(const ClusterView& view, absl::Time since) {
   const std::string dc = QuorateDc(view);
   std::vector<std::string> others;
@@ -171,6 +163,14 @@ void JudgeBalancers(const ClusterView& view, absl::Time since, std::vector<v1::V
 }
 
 }  // namespace
+
+v1::VerifyFinding Finding(std::string subject, v1::Answer passed, std::string detail) {
+  v1::VerifyFinding finding;
+  finding.set_subject(std::move(subject));
+  finding.set_passed(passed);
+  finding.set_detail(std::move(detail));
+  return finding;
+}
 
 v1::VerifyFinding JudgeInstance(const HostView& host, const v1::ResourceDescription& resource, absl::Time since) {
   Serving serves = NodeServes(host, resource, since);

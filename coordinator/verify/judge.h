@@ -31,6 +31,8 @@ struct OverdueLease {
 // far as agents that are connected say.
 std::vector<OverdueLease> OverdueLeases(const ClusterView& view, absl::Time now);
 
+v1::VerifyFinding Finding(std::string subject, v1::Answer passed, std::string detail);
+
 // One node's instance of one resource (NodeServes).
 v1::VerifyFinding JudgeInstance(const HostView& host, const v1::ResourceDescription& resource, absl::Time since);
 

@@ -38,17 +38,6 @@ bool IsServerOf(const ClusterView& view, const std::string& subject, const std::
                      });
 }
 
-// The node whose server that is; empty: nobody's.
-std::string NodeOfServer(const ClusterView& view, const std::string& host, const std::string& target) {
-  for (const v1::LoadBalancerDescription& balancer : view.description.load_balancers()) {
-    if (balancer.host() != host) continue;
-    for (const auto& [node, server] : balancer.servers()) {
-      if (target == absl::StrCat(balancer.backend(), "/", server)) return node;
-    }
-  }
-  return "";
-}
-
 // The last to end counts.
 void Add(const std::string& node, const std::string& operation, absl::Time until, absl::Time now,
          std::map<std::string, Absence>* absent) {
@@ -83,7 +72,8 @@ std::map<std::string, Absence> PlannedAbsences(const ClusterView& view, absl::Ti
   for (const auto& [host, balancer] : view.load_balancers) {
     for (const v1::LeaseFact& lease : balancer.report.leases()) {
       if (lease.kind() != "lb-server" || outlived.contains(lease.operation_id())) continue;
-      Add(NodeOfServer(view, host, lease.target()), lease.operation_id(), FromProto(lease.ends_at()), now, &absent);
+      Add(NodeOfServer(view.description, host, lease.target()), lease.operation_id(), FromProto(lease.ends_at()), now,
+          &absent);
     }
   }
   if (dc == nullptr) return absent;

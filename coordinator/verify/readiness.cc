@@ -55,11 +55,7 @@ void JudgeServers(const v1::ClusterDescription& description, const ClusterView& 
           readiness->missing.push_back(absl::StrCat(subject, ": ", StateWords(server)));
           continue;
         }
-        v1::VerifyFinding finding;
-        finding.set_subject(subject);
-        finding.set_passed(v1::ANSWER_YES);
-        finding.set_detail(StateWords(server));
-        readiness->ready.push_back(std::move(finding));
+        readiness->ready.push_back(Finding(subject, v1::ANSWER_YES, StateWords(server)));
       }
     }
   }

@@ -63,6 +63,12 @@ void Findings::Add(v1::AuditFinding::Verdict verdict, const std::string& node, c
   finding.set_remedy(remedy);
 }
 
+const HostView* HeardNode(const std::string& node, AuditCase* audit) {
+  const HostView* const host = ConnectedNode(audit->now.view, node);
+  if (host == nullptr) audit->findings.Unknown(node, "its agent is not connected");
+  return host;
+}
+
 const HostView* SeenDc(AuditCase* audit) {
   const HostView* const dc = DcView(audit->now.view);
   if (dc == nullptr) {

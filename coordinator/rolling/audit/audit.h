@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
@@ -82,6 +83,9 @@ struct AuditCase {
   Findings findings;
 };
 
+// nullptr after saying that the node's agent is not connected.
+const HostView* HeardNode(const std::string& node, AuditCase* audit);
+
 // The DC with quorum, observed since; nullptr after saying so.
 const HostView* SeenDc(AuditCase* audit);
 // The DC's CIB, read since; nullptr after saying so.
@@ -113,6 +117,15 @@ void AuditHosts(AuditCase* audit);
 
 // Servers behind load balancers: load-balancers.
 void AuditBalancers(AuditCase* audit);
+
+// The cluster before a node is touched, as the audits need it.
+
+// Unavailable: something of it has not been seen since, and what; nothing may be touched before it has.
+absl::StatusOr<v1::AuditBaseline> TakeAuditBaseline(const AuditObservations& now);
+
+// Nodes whose agents have to look: those that the DC sees online; empty while there is no DC. One that was off before
+// the first node was touched is nothing that the audits know of.
+std::vector<std::string> NodesToLookAt(const ClusterView& view);
 
 }  // namespace jettyfleet
 

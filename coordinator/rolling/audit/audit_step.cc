@@ -14,7 +14,6 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit.h"
-#include "coordinator/rolling/audit/baseline.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/scenario.h"
@@ -85,9 +84,7 @@ void AskForFacts(absl::Duration age, absl::Time since, Turn* turn) {
   turn->AskAllNodes(Turn::Fact::kCluster, age, since);
   turn->AskAllNodes(Turn::Fact::kCib, age, since);
   turn->AskAllNodes(Turn::Fact::kUnits, age, since);
-  for (const auto& [name, host] : turn->view.load_balancers) {
-    if (host.connected) turn->Ask(host, Turn::Fact::kLbServers, age, since);
-  }
+  turn->LookAtServers(age, since);
 }
 
 // The visit whose audit had begun a moment before `at`. nullptr: there is none, or the operation has been interrupted
@@ -133,11 +130,10 @@ AuditExpectation Expectation(const Operation& op, const ClusterView& view, const
     if (is_alone && !TakesWholeNodes(op.spec)) expected.left_alone.insert(resource.name());
   }
   // What the baseline of that node's visit could not know, which was taken before any of those along with it went.
-  const auto from = std::find_if(op.visits.begin(), op.visits.end(),
-                                 [&from_node](const NodeVisit& visit) { return visit.node == from_node; });
+  const NodeVisit* const from = FindBy(op.visits, &NodeVisit::node, from_node);
   bool since_baseline = false;
   for (const NodeVisit& visit : op.visits) {
-    since_baseline = since_baseline || (from != op.visits.end() && visit.Group() == from->Group());
+    since_baseline = since_baseline || (from != nullptr && visit.Group() == from->Group());
     if (since_baseline) expected.visited.insert(visit.node);
     if (since_baseline && !visit.instance_went_to.empty()) expected.moved[visit.node] = visit.instance_went_to;
     for (const auto& [resource, other] : visit.others) {

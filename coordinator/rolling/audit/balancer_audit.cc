@@ -5,13 +5,6 @@
 namespace jettyfleet {
 namespace {
 
-const v1::LbServerFact* Find(const HostView& host, const v1::AuditBaseline::Server& server) {
-  for (const v1::LbServerFact& fact : host.report.lb_servers()) {
-    if (fact.backend() == server.backend() && fact.server() == server.server()) return &fact;
-  }
-  return nullptr;
-}
-
 std::string StateName(v1::LbServerFact::AdminState state) {
   if (state == v1::LbServerFact::ADMIN_STATE_READY) return "ready";
   return state == v1::LbServerFact::ADMIN_STATE_DRAIN ? "draining" : "in maintenance";
@@ -25,7 +18,7 @@ void JudgeServer(const v1::AuditBaseline::Server& before, const HostView& host, 
     if (lease.target() == target && lease.operation_id() == operation_id) return;
   }
   const std::string name = absl::StrCat("server ", target);
-  const v1::LbServerFact* const now = Find(host, before);
+  const v1::LbServerFact* const now = FindServer(host, before.backend(), before.server());
   if (now == nullptr || now->admin_state() == v1::LbServerFact::ADMIN_STATE_UNSPECIFIED) {
     return findings->Unknown(host.host, absl::StrCat("the state of ", name, " was not reported"));
   }

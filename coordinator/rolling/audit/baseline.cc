@@ -1,5 +1,3 @@
-#include "coordinator/rolling/audit/baseline.h"
-
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -55,15 +53,13 @@ absl::Status AddServers(const AuditObservations& now, v1::AuditBaseline* baselin
     for (const v1::LbServerFact& fact : host->report.lb_servers()) {
       const std::string target = absl::StrCat(fact.backend(), "/", fact.server());
       if (fact.backend() != described.backend()) continue;
-      if (!NamesServer(now.view.description, described.host(), target)) continue;
+      if (NodeOfServer(now.view.description, described.host(), target).empty()) continue;
       v1::AuditBaseline::Server* const server = baseline->add_servers();
       server->set_host(described.host());
       server->set_backend(fact.backend());
       server->set_server(fact.server());
       // What a lease of ours holds is ready when that is over.
-      const auto& leases = host->report.leases();
-      const bool held = std::any_of(leases.begin(), leases.end(),
-                                    [&target](const v1::LeaseFact& lease) { return lease.target() == target; });
+      const bool held = FindBy(host->report.leases(), &v1::LeaseFact::target, target) != nullptr;
       server->set_state(held ? v1::LbServerFact::ADMIN_STATE_READY : fact.admin_state());
     }
   }

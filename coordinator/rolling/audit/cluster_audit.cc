@@ -3,6 +3,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/rolling/audit/audit.h"
@@ -71,11 +72,8 @@ void JudgeStates(AuditCase* audit) {
 
 // nullptr after saying that it is not known how the node sees the cluster.
 const v1::ClusterFact* SeenBy(const std::string& node, AuditCase* audit) {
-  const HostView* const host = ConnectedNode(audit->now.view, node);
-  if (host == nullptr) {
-    audit->findings.Unknown(node, "its agent is not connected");
-    return nullptr;
-  }
+  const HostView* const host = HeardNode(node, audit);
+  if (host == nullptr) return nullptr;
   if (host->fresh.cluster < audit->now.since) {
     audit->findings.Unknown(node, "it has not reported its view of the cluster yet");
     return nullptr;
@@ -129,18 +127,15 @@ void JudgeDc(AuditCase* audit) {
       audit->findings.Fail(before.name(), absl::StrCat("it sees ", claims, " DCs"), "see 'crm_mon -1' there");
   }
   if (named.size() < 2) return;
-  std::string names;
-  for (const std::string& name : named) absl::StrAppend(&names, names.empty() ? "" : ", ", name);
-  audit->findings.Fail("", absl::StrCat("the nodes name different DCs: ", names),
+  audit->findings.Fail("", absl::StrCat("the nodes name different DCs: ", absl::StrJoin(named, ", ")),
                        "the cluster may be partitioned; run 'corosync-cfgtool -n' on each node");
 }
 
 // nullptr after saying that it is not known.
 const v1::CibFact* CibOf(const std::string& node, AuditCase* audit) {
-  const HostView* const host = ConnectedNode(audit->now.view, node);
-  if (host == nullptr) {
-    audit->findings.Unknown(node, "its agent is not connected");
-  } else if (host->fresh.cib < audit->now.since) {
+  const HostView* const host = HeardNode(node, audit);
+  if (host == nullptr) return nullptr;
+  if (host->fresh.cib < audit->now.since) {
     audit->findings.Unknown(node, "its CIB has not been read yet");
   } else if (!host->report.cib().error().empty()) {
     audit->findings.Unknown(node, host->report.cib().error());
@@ -185,9 +180,7 @@ void JudgeLeftovers(AuditCase* audit) {
     const v1::CibFact* const cib = CibOf(node.name(), audit);
     if (cib == nullptr) continue;
     for (const v1::CibEntryFact& entry : cib->ours()) {
-      const bool our_lock = entry.kind() == v1::CibEntryFact::KIND_LOCK &&
-                            entry.operation_id() == audit->expected.operation_id &&
-                            entry.holder() == audit->now.view.coordinator_uuid;
+      const bool our_lock = IsLockOf(entry, audit->now.view, audit->expected.operation_id);
       if (!our_lock) audit->findings.Fail(node.name(), absl::StrCat("its CIB still holds ", entry.id()), remedy);
     }
   }

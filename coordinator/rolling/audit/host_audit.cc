@@ -81,11 +81,8 @@ void JudgeTimers(AuditCase* audit) {
 void JudgeLeases(AuditCase* audit) {
   audit->findings.Begin("leases");
   for (const v1::ClusterNodeFact& node : audit->baseline.nodes()) {
-    const HostView* const host = ConnectedNode(audit->now.view, node.name());
-    if (host == nullptr) {
-      audit->findings.Unknown(node.name(), "its agent is not connected");
-      continue;
-    }
+    const HostView* const host = HeardNode(node.name(), audit);
+    if (host == nullptr) continue;
     for (const v1::LeaseFact& lease : host->report.leases()) {
       if (!IsFaultLease(lease) || lease.operation_id() != audit->expected.operation_id) continue;
       audit->findings.Fail(node.name(), absl::StrCat("it still holds lease ", lease.id(), " (", lease.kind(), ")"),
@@ -95,10 +92,7 @@ void JudgeLeases(AuditCase* audit) {
 }
 
 const v1::StandstillFact* Find(const v1::Leftovers& leftovers, const std::string& unit) {
-  for (const v1::StandstillFact& fact : leftovers.standstills()) {
-    if (fact.unit() == unit) return &fact;
-  }
-  return nullptr;
+  return FindBy(leftovers.standstills(), &v1::StandstillFact::unit, unit);
 }
 
 void JudgeStandstill(AuditCase* audit) {

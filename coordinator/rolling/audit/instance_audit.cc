@@ -58,9 +58,7 @@ bool HasFailedAlone(const Place& place, const v1::ClusterFact& now, const AuditC
   for (const std::string& name : audit.expected.left_alone) {
     const v1::ResourceDescription* const resource = FindResource(audit.now.view, name);
     if (resource == nullptr || !HasFailedAlone(audit, *resource, place.second)) continue;
-    for (const v1::InstanceFact* const instance : InstancesOf(now, *resource)) {
-      if (PrimitiveOf(instance->resource()) == place.first) return true;
-    }
+    if (PrimitivesOf(now, *resource).contains(place.first)) return true;
   }
   return false;
 }
@@ -157,13 +155,6 @@ void JudgeFailures(AuditCase* audit) {
   }
 }
 
-const v1::UnitFact* Find(const HostView& host, const std::string& unit) {
-  for (const v1::UnitFact& fact : host.report.units()) {
-    if (fact.unit() == unit && fact.error().empty()) return &fact;
-  }
-  return nullptr;
-}
-
 bool IsSame(const v1::AuditBaseline::Process& before, const v1::UnitFact& now) {
   if (before.main_pid() != now.main_pid()) return false;
   // Numbers of processes come round, after a boot above all.
@@ -174,12 +165,13 @@ bool IsSame(const v1::AuditBaseline::Process& before, const v1::UnitFact& now) {
 
 void JudgeProcess(const v1::AuditBaseline::Process& before, bool held_by_operator, AuditCase* audit) {
   const std::string& node = before.node();
-  const HostView* const host = ConnectedNode(audit->now.view, node);
-  if (host == nullptr) return audit->findings.Unknown(node, "its agent is not connected");
+  const HostView* const host = HeardNode(node, audit);
+  if (host == nullptr) return;
   if (host->fresh.units < audit->now.since) return audit->findings.Unknown(node, "its units have not been read yet");
-  const v1::UnitFact* const now = Find(*host, before.unit());
-  if (now == nullptr)
+  const v1::UnitFact* const now = FindBy(host->report.units(), &v1::UnitFact::unit, before.unit());
+  if (now == nullptr || !now->error().empty()) {
     return audit->findings.Unknown(node, absl::StrCat("the state of ", before.unit(), " was not reported"));
+  }
   if (now->active_state() == "active" && IsSame(before, *now)) return;
   const std::string text = absl::StrCat(
       before.unit(), now->active_state() == "active" ? " was restarted" : absl::StrCat(" is ", now->active_state()),

@@ -13,8 +13,6 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/fault/fault_means.h"
-#include "coordinator/rolling/fault/node_loss.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/timing.h"
@@ -26,25 +24,12 @@ namespace {
 // times at its default interval.
 constexpr absl::Duration kBorneAfter = absl::Seconds(20);
 
-std::string CleanupPurpose(const std::string& operation, const std::string& node, const std::string& primitive) {
-  return absl::StrCat(operation, "/", node, "/cleanup-", primitive);
-}
-
 // By the node's own clock: when the fault was begun. InfiniteFuture: it was not.
 absl::Time BegunThere(const NodeVisit& visit, const Turn& turn) {
   const std::vector<const IssuedAction*> attempts = turn.op.Attempts(ActPurpose(turn.op, visit));
   if (attempts.empty()) return absl::InfiniteFuture();
   const IssuedAction& first = *attempts.front();
   return first.ended && first.result.has_began_at() ? FromProto(first.result.began_at()) : first.issued_at;
-}
-
-// The instance is gone, or another one has been started since the fault.
-bool InstanceEnded(const NodeVisit& visit, const HostView& host, const v1::ResourceDescription& resource,
-                   const Turn& turn) {
-  const v1::UnitFact* const unit = UnitOf(host, resource);
-  if (unit == nullptr) return false;
-  if (UnitActive(host, resource) == v1::ANSWER_NO) return true;
-  return unit->has_active_since() && FromProto(unit->active_since()) > BegunThere(visit, turn);
 }
 
 // When everything that was read at `since` or later shows the fault's effect.
@@ -54,7 +39,7 @@ bool SeenBroken(const NodeVisit& visit, const HostView& host, absl::Time since, 
   if (TraitsOf(turn.op.spec).leased_on_node) {
     return host.fresh.http >= since && HttpHealthy(host, *resource) == v1::ANSWER_NO;
   }
-  return host.fresh.units >= since && InstanceEnded(visit, host, *resource, turn);
+  return host.fresh.units >= since && InstanceHasEnded(visit, turn);
 }
 
 // Clients are not sent to it any more: by HAProxy's own checks, since nobody drained it.
@@ -101,7 +86,10 @@ bool HasHadItsEffect(const NodeVisit& visit, const HostView* host, absl::Time si
 bool InstanceHasEnded(const NodeVisit& visit, const Turn& turn) {
   const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
   const HostView* const host = ConnectedNode(turn.view, visit.node);
-  return resource != nullptr && host != nullptr && InstanceEnded(visit, *host, *resource, turn);
+  const v1::UnitFact* const unit = resource == nullptr || host == nullptr ? nullptr : UnitOf(*host, *resource);
+  if (unit == nullptr) return false;
+  if (UnitActive(*host, *resource) == v1::ANSWER_NO) return true;
+  return unit->has_active_since() && FromProto(unit->active_since()) > BegunThere(visit, turn);
 }
 
 bool FaultUnanswered(const NodeVisit& visit, const Turn& turn) {
@@ -110,7 +98,8 @@ bool FaultUnanswered(const NodeVisit& visit, const Turn& turn) {
 }
 
 bool HasToBreak(const NodeVisit& visit, Turn* turn) {
-  const std::vector<const IssuedAction*> attempts = turn->op.Attempts(ActPurpose(turn->op, visit));
+  const std::string purpose = ActPurpose(turn->op, visit);
+  const std::vector<const IssuedAction*> attempts = turn->op.Attempts(purpose);
   const HostView* const host = ConnectedNode(turn->view, visit.node);
   if (host == nullptr && attempts.empty()) return false;  // the step's deadline bounds the wait
   const absl::Time issued = attempts.empty() ? turn->op.resumed_at : attempts.back()->issued_at;
@@ -118,24 +107,11 @@ bool HasToBreak(const NodeVisit& visit, Turn* turn) {
   const bool answered = !attempts.empty() && attempts.back()->Answered(v1::ActionResult::OUTCOME_DONE);
   const bool unknown = !attempts.empty() && attempts.back()->ended && IsSentOnce(turn->op.spec);
   const absl::Time fresh = host == nullptr || unknown ? turn->now : host->fresh.units;
-  switch (JudgeGoal(turn->op, ActPurpose(turn->op, visit), fresh, seen || answered || unknown)) {
-    case Goal::kIssue:
-      return host != nullptr;
-    case Goal::kMet:
-      turn->Enter(visit.node, v1::NODE_STEP_LEAVE);
-      return false;
-    case Goal::kGaveUp:
-      turn->Stop(
-          v1::StopRequested::CAUSE_ACTION_FAILED,
-          absl::StrCat("the agent on ", visit.node, " did not answer; see its log: journalctl -u jettyfleet-agent"));
-      return false;
-    case Goal::kWaiting:
-      if (host == nullptr) return false;
-      turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll,
-                attempts.empty() || !attempts.back()->ended ? turn->op.resumed_at : attempts.back()->ended_at);
-      return false;
-  }
-  return false;
+  const Goal goal = turn->Pursue(purpose, fresh, seen || answered || unknown);
+  if (goal == Goal::kMet) turn->Enter(visit.node, v1::NODE_STEP_LEAVE);
+  if (host == nullptr) return false;
+  if (goal == Goal::kWaiting) turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll, turn->op.ShownSince(purpose));
+  return goal == Goal::kIssue;
 }
 
 void Break(const NodeVisit& visit, Turn* turn) {
@@ -190,14 +166,9 @@ void SeeItBroken(const NodeVisit& visit, Turn* turn) {
 
 namespace {
 
-// Failures that our fault has caused on the node, by the primitive: its instance's, or, where the node or a daemon of
-// the cluster was hit, any. The gate let none pass that was there before.
-std::set<std::string> FailedByUs(const NodeVisit& visit, const HostView& dc, const v1::ResourceDescription& resource,
-                                 const Turn& turn) {
+std::set<std::string> FailedPrimitives(const std::vector<const v1::FailureFact*>& failures) {
   std::set<std::string> names;
-  for (const v1::FailureFact* const failure : OurFailures(turn.op.spec, dc.report.cluster(), resource, visit.node)) {
-    names.insert(PrimitiveOf(failure->resource()));
-  }
+  for (const v1::FailureFact* const failure : failures) names.insert(PrimitiveOf(failure->resource()));
   return names;
 }
 
@@ -222,30 +193,22 @@ Goal JudgeCleanup(const std::string& purpose, const HostView& dc, bool gone, Tur
 
 // True when the primitive's failures are gone.
 bool CleanUp(const NodeVisit& visit, const HostView& dc, const std::string& primitive, bool gone, Turn* turn) {
-  const std::string purpose = CleanupPurpose(turn->op.id, visit.node, primitive);
-  const std::vector<const IssuedAction*> attempts = turn->op.Attempts(purpose);
-  v1::Action action;
-  switch (JudgeCleanup(purpose, dc, gone, turn)) {
-    case Goal::kMet:
-      return true;
-    case Goal::kGaveUp:
-      turn->Stop(
-          v1::StopRequested::CAUSE_ACTION_FAILED,
-          absl::StrCat("the agent on ", dc.host, " did not answer the request to clean up; run 'pcs resource cleanup ",
-                       primitive, " node=", visit.node, "'"));
-      return false;
-    case Goal::kWaiting:
-      turn->Ask(dc, Turn::Fact::kCluster, kClusterPoll,
-                attempts.empty() || !attempts.back()->ended ? turn->op.resumed_at : attempts.back()->ended_at);
-      return false;
-    case Goal::kIssue:
-      action.mutable_cleanup_resource()->set_resource(primitive);
-      action.mutable_cleanup_resource()->set_node(visit.node);
-      // What is to be mended may keep the cluster from ever coming to rest.
-      action.set_also_in_transition(Mends(turn->op));
-      turn->Act(dc.host, visit.node, purpose, action, kCibActionTimeout);
-      return false;
+  const std::string purpose = PurposeOn(turn->op, visit.node, absl::StrCat("cleanup-", primitive));
+  const Goal goal = JudgeCleanup(purpose, dc, gone, turn);
+  if (goal == Goal::kGaveUp) {
+    turn->Stop(
+        v1::StopRequested::CAUSE_ACTION_FAILED,
+        absl::StrCat("the agent on ", dc.host, " did not answer the request to clean up; run 'pcs resource cleanup ",
+                     primitive, " node=", visit.node, "'"));
   }
+  if (goal == Goal::kWaiting) turn->Ask(dc, Turn::Fact::kCluster, kClusterPoll, turn->op.ShownSince(purpose));
+  if (goal != Goal::kIssue) return goal == Goal::kMet;
+  v1::Action action;
+  action.mutable_cleanup_resource()->set_resource(primitive);
+  action.mutable_cleanup_resource()->set_node(visit.node);
+  // What is to be mended may keep the cluster from ever coming to rest.
+  action.set_also_in_transition(Mends(turn->op));
+  turn->Act(dc.host, visit.node, purpose, action, kCibActionTimeout);
   return false;
 }
 
@@ -291,7 +254,9 @@ bool CleanUpAfterFault(const NodeVisit& visit, Turn* turn) {
   const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const dc = DcView(turn->view);
   if (resource == nullptr || dc == nullptr) return false;
-  const std::set<std::string> failed = FailedByUs(visit, *dc, *resource, *turn);
+  // Our fault has caused them: the gate let none pass that was there before.
+  const std::set<std::string> failed =
+      FailedPrimitives(OurFailures(turn->op.spec, dc->report.cluster(), *resource, visit.node));
   // The cluster has restarted the instance because it found the failure: it was there to be seen, and to be cleaned up.
   if (failed.empty() && !HasCleanedUp(visit, *turn)) {
     return dc->fresh.cluster >= visit.Entered(v1::NODE_STEP_CLUSTER_IDLE);
@@ -303,11 +268,7 @@ bool CleanUpFailures(const NodeVisit& visit, Turn* turn) {
   const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const dc = DcView(turn->view);
   if (resource == nullptr || dc == nullptr) return false;
-  std::set<std::string> failed;
-  for (const v1::FailureFact* const failure : FailuresOf(dc->report.cluster(), *resource, visit.node)) {
-    failed.insert(PrimitiveOf(failure->resource()));
-  }
-  return CleanUp(visit, *dc, failed, turn);
+  return CleanUp(visit, *dc, FailedPrimitives(FailuresOf(dc->report.cluster(), *resource, visit.node)), turn);
 }
 
 }  // namespace jettyfleet

@@ -1,5 +1,3 @@
-#include "coordinator/rolling/fault/fault_means.h"
-
 #include <string>
 #include <vector>
 
@@ -8,14 +6,11 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/fault/fault.h"
 #include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
-
-std::string LookPurpose(const NodeVisit& visit, const Operation& operation) {
-  return absl::StrCat(operation.id, "/", visit.node, "/means");
-}
 
 // Empty: it is there.
 std::string Missing(absl::string_view what, const v1::FaultMean& mean) {
@@ -118,7 +113,7 @@ v1::Action FaultFor(const NodeVisit& visit, const v1::ResourceDescription& resou
 }
 
 const v1::FaultMeans* FaultMeansOf(const NodeVisit& visit, const Operation& operation) {
-  const std::vector<const IssuedAction*> attempts = operation.Attempts(LookPurpose(visit, operation));
+  const std::vector<const IssuedAction*> attempts = operation.Attempts(PurposeOn(operation, visit.node, "means"));
   if (attempts.empty() || !attempts.back()->Answered(v1::ActionResult::OUTCOME_DONE)) return nullptr;
   return &attempts.back()->result.fault_means();
 }
@@ -135,26 +130,14 @@ bool HasFaultMeans(const NodeVisit& visit, Turn* turn) {
   const HostView* const host = ConnectedNode(turn->view, visit.node);
   const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   if (host == nullptr || resource == nullptr) return false;  // the step's deadline bounds the wait
-  v1::Action action;
-  switch (JudgeGoal(turn->op, LookPurpose(visit, turn->op), turn->now, /*seen=*/false)) {
-    case Goal::kIssue:
-      action.mutable_look_at_fault_means()->set_unit(resource->unit());
-      if (NeedsCloseLook(turn->op.spec)) {
-        *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*resource);
-      }
-      turn->Act(visit.node, visit.node, LookPurpose(visit, turn->op), action, kFaultActionTimeout);
-      break;
-    case Goal::kGaveUp:
-      turn->Stop(
-          v1::StopRequested::CAUSE_ACTION_FAILED,
-          absl::StrCat(
-              "the agent on ", visit.node,
-              " did not report whether the fault is possible there; see its log: journalctl -u jettyfleet-agent"));
-      break;
-    case Goal::kMet:
-    case Goal::kWaiting:
-      break;
+  const std::string purpose = PurposeOn(turn->op, visit.node, "means");
+  if (turn->Pursue(purpose, turn->now, /*seen=*/false, "report whether the fault is possible there") != Goal::kIssue) {
+    return false;
   }
+  v1::Action action;
+  action.mutable_look_at_fault_means()->set_unit(resource->unit());
+  if (NeedsCloseLook(turn->op.spec)) *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*resource);
+  turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
   return false;
 }
 

@@ -1,5 +1,3 @@
-#include "coordinator/rolling/fault/node_loss.h"
-
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"

@@ -1,18 +1,15 @@
-#include "coordinator/rolling/fault/slow_stop.h"
-
 #include <algorithm>
 #include <string>
 #include <vector>
 
 #include "absl/strings/ascii.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/fault/fault_means.h"
+#include "coordinator/rolling/fault/fault.h"
 #include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
@@ -21,10 +18,6 @@ namespace {
 constexpr absl::Duration kPacemakersStopTimeout = absl::Seconds(20);
 // An operator watches: longer shows nothing more.
 constexpr absl::Duration kLongestStandstill = absl::Seconds(20);
-
-std::string FreezePurpose(const NodeVisit& visit, const Operation& operation) {
-  return absl::StrCat(operation.id, "/", visit.node, "/slow-stop");
-}
 
 // "100s", "100", "2min" as the CIB has it. Zero: it is none of these.
 absl::Duration ParseTimeout(const std::string& text) {
@@ -64,7 +57,7 @@ absl::Duration StopTimeout(const ClusterView& view, const v1::ResourceDescriptio
 
 bool AwaitsSlowStop(const NodeVisit& visit, const Turn& turn) {
   if (!TraitsOf(turn.op.spec).slows_stop || !turn.op.Attempts(ActPurpose(turn.op, visit)).empty()) return false;
-  const std::vector<const IssuedAction*> attempts = turn.op.Attempts(FreezePurpose(visit, turn.op));
+  const std::vector<const IssuedAction*> attempts = turn.op.Attempts(PurposeOn(turn.op, visit.node, "slow-stop"));
   return attempts.empty() || !attempts.back()->Answered(v1::ActionResult::OUTCOME_DONE);
 }
 
@@ -73,25 +66,16 @@ void SlowStop(const NodeVisit& visit, Turn* turn) {
   const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const host = ConnectedNode(turn->view, visit.node);
   if (resource == nullptr || host == nullptr) return;  // the step's deadline bounds the wait
-  const std::string purpose = FreezePurpose(visit, turn->op);
+  const std::string purpose = PurposeOn(turn->op, visit.node, "slow-stop");
+  // Whether it is in force is told by its answer; one that was lost is asked for again, under the same lease.
+  if (turn->Pursue(purpose, turn->now, /*seen=*/false) != Goal::kIssue) return;
   v1::Action action;
   v1::FreezeUnit& freeze = *action.mutable_freeze_unit();
-  // Whether it is in force is told by its answer; one that was lost is asked for again, under the same lease.
-  switch (JudgeGoal(turn->op, purpose, turn->now, /*seen=*/false)) {
-    case Goal::kIssue:
-      freeze.set_lease_id(FaultLeaseId(turn->op.id, visit.node));
-      freeze.set_unit(resource->unit());
-      freeze.set_while_stopping(true);
-      *freeze.mutable_duration() = ToProto(StandstillFor(visit, *resource, *turn));
-      return turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
-    case Goal::kGaveUp:
-      return turn->Stop(
-          v1::StopRequested::CAUSE_ACTION_FAILED,
-          absl::StrCat("the agent on ", visit.node, " did not answer; see its log: journalctl -u jettyfleet-agent"));
-    case Goal::kMet:
-    case Goal::kWaiting:
-      return;
-  }
+  freeze.set_lease_id(FaultLeaseId(turn->op.id, visit.node));
+  freeze.set_unit(resource->unit());
+  freeze.set_while_stopping(true);
+  *freeze.mutable_duration() = ToProto(StandstillFor(visit, *resource, *turn));
+  turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
 }
 
 }  // namespace jettyfleet

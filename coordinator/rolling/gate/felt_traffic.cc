@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "coordinator/fleet/view.h"
 #include "coordinator/rolling/timing.h"
 #include "coordinator/rolling/traffic_window.h"
 
@@ -9,10 +10,9 @@ namespace jettyfleet {
 namespace {
 
 const v1::ApplicationReport& ReportOf(const NodeVisit& visit, const std::string& resource) {
-  for (const v1::ApplicationReport& other : visit.report.applications()) {
-    if (other.resource() == resource) return other;
-  }
-  return v1::ApplicationReport::default_instance();
+  const v1::ApplicationReport* const other =
+      FindBy(visit.report.applications(), &v1::ApplicationReport::resource, resource);
+  return other == nullptr ? v1::ApplicationReport::default_instance() : *other;
 }
 
 }  // namespace

@@ -25,9 +25,7 @@ namespace {
 
 class Gate : private GateParts {
  public:
-  Gate(const Operation& op, const ClusterView& view, const std::string& node, GateScope scope, absl::Time since,
-       absl::Time now)
-      : GateParts(op, view, node, scope, since, now) {}
+  using GateParts::GateParts;
 
   std::vector<GateProblem> Judge() {
     if (!HasResource()) return std::move(problems_);
@@ -138,9 +136,7 @@ class Gate : private GateParts {
 
   void JudgeCluster() {
     JudgePacemaker();
-    if (Fact().idle() != v1::ANSWER_YES) {
-      Wait(absl::StrCat("the cluster is not idle (", Fact().dc_state().empty() ? "unknown" : Fact().dc_state(), ")"));
-    }
+    WaitForRest();
     // What our own faults made fail was cleaned up by the visit before: every failure is somebody else's, and its cause
     // not ours to judge.
     for (const v1::FailureFact& failure : Fact().failures()) {
@@ -164,12 +160,8 @@ class Gate : private GateParts {
   }
 
   void JudgeInstances(const Application& application) {
-    const std::vector<const v1::InstanceFact*> instances = InstancesOf(Fact(), *resource_);
-    if (instances.empty()) {
-      Refuse(absl::StrCat("the cluster runs no resource systemd:", resource_->unit(),
-                          "; create it with 'jettyfleet apply'"));
-      return;
-    }
+    const std::vector<const v1::InstanceFact*> instances = Instances();
+    if (instances.empty()) return;
     for (const v1::InstanceFact* instance : instances) JudgeInstance(*instance);
     const std::set<std::string> started = StartedOn(Fact(), *resource_);
     const bool lacks_one = std::any_of(instances.begin(), instances.end(),
@@ -212,13 +204,11 @@ class Gate : private GateParts {
     // One that an absent node would hold, or one that is out; those that are started are counted.
     if (!op_.absent_nodes.empty() || (out_.size() > 1 && IsBeforeAct())) return;
     if (started.size() >= InstancesExpected(view_.description, *resource_, view_)) return;
-    Wait(absl::StrCat("an instance of ", resource_->name(), " is Stopped", NodesWithout()));
+    Wait(absl::StrCat("an instance of ", resource_->name(), " is Stopped", NodesWithout(started)));
   }
 
   // Where the instance is missing, which Pacemaker does not say of one that is stopped.
-  std::string NodesWithout() const {
-    if (resource_ == nullptr) return "";
-    const std::set<std::string> started = StartedOn(Fact(), *resource_);
+  std::string NodesWithout(const std::set<std::string>& started) const {
     std::vector<std::string> without;
     for (const v1::ClusterNodeFact& node : Fact().nodes()) {
       if (!started.contains(node.name())) without.push_back(node.name());
@@ -270,9 +260,7 @@ class Gate : private GateParts {
 
   // One cause, such as an admin socket that is gone, hides every server of a load balancer.
   void WaitOnce(const std::string& text) {
-    const bool is_said = std::any_of(problems_.begin(), problems_.end(),
-                                     [&text](const GateProblem& problem) { return problem.text == text; });
-    if (!is_said) Wait(text);
+    if (FindBy(problems_, &GateProblem::text, text) == nullptr) Wait(text);
   }
 
   void JudgeServer(const std::string& node, const std::string& what, const v1::LbServerFact& fact) {
@@ -287,8 +275,7 @@ class Gate : private GateParts {
 
   // An instance that another node had: HAProxy may not have asked there since.
   bool HasJustGot(const std::string& name) const {
-    return std::any_of(op_.visits.begin(), op_.visits.end(),
-                       [&name](const NodeVisit& visit) { return visit.instance_went_to == name; });
+    return FindBy(op_.visits, &NodeVisit::instance_went_to, name) != nullptr;
   }
 };
 

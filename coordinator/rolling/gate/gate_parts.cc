@@ -71,8 +71,7 @@ void GateParts::JudgeCib() {
   }
   bool locked = false;
   for (const v1::CibEntryFact& entry : cib.ours()) {
-    const bool our_lock = entry.kind() == v1::CibEntryFact::KIND_LOCK && entry.operation_id() == op_.id &&
-                          entry.holder() == view_.coordinator_uuid;
+    const bool our_lock = IsLockOf(entry, view_, op_.id);
     locked = locked || our_lock;
     if (our_lock || HoldsOutAlong(entry)) continue;
     const std::string& taken_back = op_.spec.rollout().rolls_back();
@@ -85,6 +84,19 @@ void GateParts::JudgeCib() {
     }
   }
   if (!locked) Refuse("the CIB does not hold this operation's lock");
+}
+
+void GateParts::WaitForRest() {
+  if (Fact().idle() == v1::ANSWER_YES) return;
+  Wait(absl::StrCat("the cluster is not idle (", Fact().dc_state().empty() ? "unknown" : Fact().dc_state(), ")"));
+}
+
+std::vector<const v1::InstanceFact*> GateParts::Instances() {
+  std::vector<const v1::InstanceFact*> instances = InstancesOf(Fact(), *resource_);
+  if (!instances.empty()) return instances;
+  Refuse(
+      absl::StrCat("the cluster runs no resource systemd:", resource_->unit(), "; create it with 'jettyfleet apply'"));
+  return {};
 }
 
 void GateParts::JudgeBalancers() {

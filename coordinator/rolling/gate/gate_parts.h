@@ -13,10 +13,11 @@ namespace jettyfleet {
 
 // Lives for one judgement and borrows everything.
 class GateParts {
- protected:
+ public:
   GateParts(const Operation& op, const ClusterView& view, const std::string& node, GateScope scope, absl::Time since,
             absl::Time now);
 
+ protected:
   void Refuse(std::string text) { problems_.push_back({std::move(text), GateProblem::kFirm}); }
   void Wait(std::string text) { problems_.push_back({std::move(text), GateProblem::kSettles}); }
   void NotSeen(std::string text) { problems_.push_back({std::move(text), GateProblem::kNotSeen}); }
@@ -35,6 +36,9 @@ class GateParts {
   // That it does what it is told, and would notice the end of a lease.
   void JudgePacemaker();
   void JudgeCib();
+  void WaitForRest();
+  // Of the resource; none after saying so.
+  std::vector<const v1::InstanceFact*> Instances();
   // Their agents.
   void JudgeBalancers();
 

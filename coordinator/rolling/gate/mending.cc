@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/rollout/release_content.h"
 
 namespace jettyfleet {
 namespace {
@@ -135,7 +135,7 @@ std::string WhyLeftOut(const Operation& operation, const ClusterView& view, cons
   if (ConnectedNode(view, node) == nullptr) {
     return now < since + PatienceWithOthers(operation.spec) ? "" : "its agent is not connected";
   }
-  const IssuedAction* const staging = LastAttempt(operation, PurposeOn(operation, node, "stage"));
+  const IssuedAction* const staging = operation.LastAttempt(PurposeOn(operation, node, "stage"));
   if (staging == nullptr || !staging->ended || staging->unanswered) return "";
   if (staging->Answered(v1::ActionResult::OUTCOME_DONE)) return "";
   return absl::StrCat("its archive could not be fetched: ", staging->result.message());

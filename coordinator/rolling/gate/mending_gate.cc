@@ -13,9 +13,7 @@ namespace {
 // has failed. But whoever still has clients keeps them until somebody else can have them.
 class MendingGate : private GateParts {
  public:
-  MendingGate(const Operation& op, const ClusterView& view, const std::string& node, GateScope scope, absl::Time since,
-              absl::Time now)
-      : GateParts(op, view, node, scope, since, now) {}
+  using GateParts::GateParts;
 
   std::vector<GateProblem> Judge() {
     if (!HasResource()) return std::move(problems_);
@@ -58,14 +56,8 @@ class MendingGate : private GateParts {
   void JudgeCluster() {
     JudgePacemaker();
     // What dies is started again and again, and the cluster never rests.
-    if (Fact().idle() != v1::ANSWER_YES && !IsBroken(op_, view_)) {
-      Wait(absl::StrCat("the cluster is not idle (", Fact().dc_state().empty() ? "unknown" : Fact().dc_state(), ")"));
-    }
-    const std::vector<const v1::InstanceFact*> instances = InstancesOf(Fact(), *resource_);
-    if (instances.empty()) {
-      Refuse(absl::StrCat("the cluster runs no resource systemd:", resource_->unit(),
-                          "; create it with 'jettyfleet apply'"));
-    }
+    if (!IsBroken(op_, view_)) WaitForRest();
+    const std::vector<const v1::InstanceFact*> instances = Instances();
     std::all_of(instances.begin(), instances.end(), [this](const auto* instance) { return IsOurs(*instance); });
   }
 

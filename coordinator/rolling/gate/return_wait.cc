@@ -47,29 +47,26 @@ std::string PortsSeen(const HostView* host, const v1::ResourceDescription& resou
 }
 
 std::string HttpSeen(const Operation& operation, const HostView* host, const v1::ResourceDescription& resource) {
-  if (host == nullptr) return "";
-  for (const v1::HttpFact& http : host->report.http()) {
-    if (http.resource() != resource.name()) continue;
-    if (!http.error().empty()) return http.error();
-    std::string seen = absl::StrCat("it answered ", http.status());
-    if (http.body_matches() == v1::ANSWER_NO) absl::StrAppend(&seen, ", but not the described body");
-    const std::string version = VersionToServe(operation.spec.rollout());
-    if (ChangesArchive(operation.spec) && !resource.health().version().empty() && !version.empty() &&
-        http.version() != version) {
-      absl::StrAppend(&seen, http.version().empty() ? std::string(", without a version")
-                                                    : absl::StrCat(" from version ", http.version()));
-    }
-    return seen;
+  const v1::HttpFact* const http = host == nullptr ? nullptr : HttpOf(*host, resource);
+  if (http == nullptr) return "";
+  if (!http->error().empty()) return http->error();
+  std::string seen = absl::StrCat("it answered ", http->status());
+  if (http->body_matches() == v1::ANSWER_NO) absl::StrAppend(&seen, ", but not the described body");
+  const std::string version = VersionToServe(operation.spec.rollout());
+  if (ChangesArchive(operation.spec) && !resource.health().version().empty() && !version.empty() &&
+      http->version() != version) {
+    absl::StrAppend(&seen, http->version().empty() ? std::string(", without a version")
+                                                   : absl::StrCat(" from version ", http->version()));
   }
-  return "";
+  return seen;
 }
 
 std::string ServersSeen(const Operation& operation, const ClusterView& view, const NodeVisit& visit) {
   std::vector<std::string> seen;
   for (const Application& other : ApplicationsOn(operation, view, visit)) {
-    const bool serves =
-        ReachedBy(visit, other, v1::NODE_STEP_HTTP_READY) != absl::InfinitePast() || !WentTo(visit, other).empty();
-    if (!other.is_own && !serves) seen.push_back(absl::StrCat(other.resource->name(), " does not answer yet"));
+    if (!other.is_own && !ServesAgain(visit, other)) {
+      seen.push_back(absl::StrCat(other.resource->name(), " does not answer yet"));
+    }
   }
   for (const HeldServer& server : ServersToHold(operation, view, visit)) {
     if (server.lb == nullptr) {
@@ -90,7 +87,7 @@ std::string StillThere(const Operation& operation, const ClusterView& view, cons
   if (!TakesWholeNodes(operation.spec) || dc == nullptr) return "";
   std::set<std::string> there;
   for (const Application& application : ApplicationsOn(operation, view, visit)) {
-    const bool has_left = ReachedBy(visit, application, v1::NODE_STEP_LEAVE) != absl::InfinitePast();
+    const bool has_left = SeenOf(visit, application).HasReached(v1::NODE_STEP_LEAVE);
     if (!has_left) there.insert(application.resource->name());
   }
   for (const v1::InstanceFact& instance : dc->report.cluster().instances()) {

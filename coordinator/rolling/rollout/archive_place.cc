@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "coordinator/fleet/facts.h"
 
 namespace jettyfleet {
 namespace {
@@ -15,17 +16,7 @@ namespace {
 // nullptr: it is not described, or not said which.
 const v1::ResourceDescription* Described(const v1::ClusterDescription& description, const std::string& resource) {
   if (resource.empty()) return description.resources_size() == 1 ? &description.resources(0) : nullptr;
-  for (const v1::ResourceDescription& one : description.resources()) {
-    if (one.name() == resource) return &one;
-  }
-  return nullptr;
-}
-
-bool HasResource(const v1::ClusterDescription& description, const std::string& name) {
-  for (const v1::ResourceDescription& resource : description.resources()) {
-    if (resource.name() == name) return true;
-  }
-  return false;
+  return FindResource(description, resource);
 }
 
 std::set<std::string> OwnersOf(const std::string& archive, const v1::ClusterDescription& description,
@@ -34,7 +25,7 @@ std::set<std::string> OwnersOf(const std::string& archive, const v1::ClusterDesc
   for (const v1::OperationReport& rollout : rollouts.operations()) {
     const v1::DrillSpec& spec = rollout.spec();
     if (rollout.state() != v1::OPERATION_STATE_PASSED || spec.rollout().name() != archive) continue;
-    if (HasResource(description, spec.resource())) owners.insert(spec.resource());
+    if (FindResource(description, spec.resource()) != nullptr) owners.insert(spec.resource());
   }
   return owners;
 }
@@ -82,7 +73,9 @@ absl::Status ChooseResource(const v1::ClusterDescription& description, const v1:
   const std::set<std::string> owners = OwnersOf(archive, description, rollouts);
   if (spec->resource().empty() && owners.size() == 1) spec->set_resource(*owners.begin());
   if (owners.empty() || spec->resource().empty() || owners.count(spec->resource()) > 0) return absl::OkStatus();
-  if (!spec->rollout().target().empty() || !HasResource(description, spec->resource())) return absl::OkStatus();
+  if (!spec->rollout().target().empty() || FindResource(description, spec->resource()) == nullptr) {
+    return absl::OkStatus();
+  }
   return absl::FailedPreconditionError(absl::StrCat(
       "archive ", archive, " belongs to resource ", absl::StrJoin(owners, ", "), " of cluster ", description.cluster(),
       ", not to ", spec->resource(), "; if ", spec->resource(), " should have it too, give its path with --target"));

@@ -10,7 +10,6 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
@@ -62,14 +61,12 @@ const v1::MaintenanceFact* FindTask(const Operation& operation, const ClusterVie
 }
 
 absl::Time TaskPlannedAt(const Operation& operation, const std::string& node) {
-  const IssuedAction* const last = LastAttempt(operation, PurposeOn(operation, node, "plan"));
+  const IssuedAction* const last = operation.LastAttempt(PurposeOn(operation, node, "plan"));
   return last == nullptr || !last->ended ? absl::InfinitePast() : last->ended_at;
 }
 
 bool TaskBegan(const Operation& operation, const std::string& node) {
-  const std::vector<const IssuedAction*> attempts = operation.Attempts(PurposeOn(operation, node, "task"));
-  return std::any_of(attempts.begin(), attempts.end(),
-                     [](const IssuedAction* attempt) { return !attempt->Answered(v1::ActionResult::OUTCOME_REFUSED); });
+  return operation.MayHaveRun(PurposeOn(operation, node, "task"));
 }
 
 v1::Answer IsUnderTask(const Operation& operation, const ClusterView& view, const std::string& node) {
@@ -79,7 +76,7 @@ v1::Answer IsUnderTask(const Operation& operation, const ClusterView& view, cons
   }
   // A host that was asked and says nothing of it afterwards has not begun.
   const HostView* const host = ConnectedNode(view, node);
-  const IssuedAction* const last = LastAttempt(operation, PurposeOn(operation, node, "task"));
+  const IssuedAction* const last = operation.LastAttempt(PurposeOn(operation, node, "task"));
   const bool is_seen = host != nullptr && last->ended && host->fresh.units >= last->ended_at;
   return is_seen ? v1::ANSWER_NO : v1::ANSWER_UNSPECIFIED;
 }
@@ -104,7 +101,7 @@ void ReportTask(const Operation& operation, const NodeVisit& visit, const Cluste
   if (!HasTask(operation.spec)) return;
   if (const v1::MaintenanceFact* const task = FindTask(operation, view, visit.node); task != nullptr) {
     TakeTask(*task, report);
-    const IssuedAction* const plan = LastAttempt(operation, PurposeOn(operation, visit.node, "plan"));
+    const IssuedAction* const plan = operation.LastAttempt(PurposeOn(operation, visit.node, "plan"));
     if (plan != nullptr) AddWarnings(plan->result.task_plan().warnings(), report->mutable_maintenance());
     if (task->phase() != v1::MaintenanceFact::PHASE_OVER) report->set_problem(task->problem());
   }

@@ -60,18 +60,9 @@ std::string ContentFor(const v1::DrillSpec& spec, const std::string& node, const
   return "";
 }
 
-std::string PurposeOn(const Operation& operation, const std::string& node, const char* what) {
-  return absl::StrCat(operation.id, "/", node, "/", what);
-}
-
 std::string StagingPurpose(const Operation& operation, const std::string& node, std::size_t part) {
   const std::string first = PurposeOn(operation, node, "stage");
   return part == 0 ? first : absl::StrCat(first, "-", part + 1);
-}
-
-const IssuedAction* LastAttempt(const Operation& operation, const std::string& purpose) {
-  const std::vector<const IssuedAction*> attempts = operation.Attempts(purpose);
-  return attempts.empty() ? nullptr : attempts.back();
 }
 
 std::vector<std::string> NodesToStage(const Operation& operation) {
@@ -92,7 +83,7 @@ std::string InPlaceWhenStaged(const Operation& operation, const std::string& nod
 }
 
 bool IsInPlace(const Operation& operation, const std::string& node) {
-  const IssuedAction* const last = LastAttempt(operation, PurposeOn(operation, node, "switch"));
+  const IssuedAction* const last = operation.LastAttempt(PurposeOn(operation, node, "switch"));
   if (last == nullptr || !last->Answered(v1::ActionResult::OUTCOME_DONE)) return false;
   const v1::ArchiveOutcome& outcome = last->result.archive();
   return outcome.in_place_sha256() == ContentFor(operation.spec, node) &&

@@ -32,14 +32,8 @@ std::string ContentFor(const v1::DrillSpec& spec, const std::string& node);
 // Of the part that is deployed at `target`. Empty: it stays as it is.
 std::string ContentFor(const v1::DrillSpec& spec, const std::string& node, const std::string& target);
 
-// "OPERATION/NODE/WHAT".
-std::string PurposeOn(const Operation& operation, const std::string& node, const char* what);
-
 // Of the fetch of one part, which is the first where `part` is 0.
 std::string StagingPurpose(const Operation& operation, const std::string& node, std::size_t part);
-
-// nullptr: there was none.
-const IssuedAction* LastAttempt(const Operation& operation, const std::string& purpose);
 
 // Nodes that fetch the archive before the first visit: those to be visited and, as what they have has to be known, all
 // others that hold an instance. What is taken back was fetched when it came.

@@ -67,7 +67,7 @@ Pursuit Pursue(const std::string& purpose, const std::string& node, v1::MarkRele
     turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll);
     return {};
   }
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
+  const IssuedAction* const last = turn->op.LastAttempt(purpose);
   if (last != nullptr) wanted = last->action.mark_releases();
   const bool answered = last != nullptr && last->ended && !last->unanswered;
   if (answered && last->result.outcome() != v1::ActionResult::OUTCOME_DONE) {
@@ -122,7 +122,7 @@ std::string ReleaseNow(const std::string& node, const v1::ReleaseRuleFact* rule,
                        const Part& part) {
   std::string found = InPlaceWhenStaged(operation, node, part.number);
   if (found.empty() && rule != nullptr) found = ReleaseOfNode(*rule, node);
-  const IssuedAction* const staging = LastAttempt(operation, StagingPurpose(operation, node, part.number));
+  const IssuedAction* const staging = operation.LastAttempt(StagingPurpose(operation, node, part.number));
   const bool nothing_lay_there = staging != nullptr && staging->Answered(v1::ActionResult::OUTCOME_DONE);
   // It serves nothing of this archive until it has what it is about to get.
   return found.empty() && nothing_lay_there ? ContentFor(operation.spec, node, part.target) : found;
@@ -245,7 +245,7 @@ bool OwnReleased(Turn* turn) {
     if (dc == nullptr) return false;
     const std::string mark = MarkOf(turn->view.description, turn->op.spec.resource(), part.target());
     const std::string purpose = absl::StrCat(turn->op.id, "/releases/remove-", mark);
-    const IssuedAction* const last = LastAttempt(turn->op, purpose);
+    const IssuedAction* const last = turn->op.LastAttempt(purpose);
     if (last != nullptr && last->ended && !last->unanswered && !last->Answered(v1::ActionResult::OUTCOME_DONE))
       continue;
     const absl::Time written = last == nullptr || !last->ended ? LastWritten(turn->op) : last->ended_at;
@@ -268,12 +268,12 @@ bool OwnReleased(Turn* turn) {
 
 // After a stop: what each node has is known, and it is ours to say.
 bool MaySealAfterStop(const Operation& operation) {
-  const IssuedAction* const admitted = LastAttempt(operation, AdmitPurpose(operation));
+  const IssuedAction* const admitted = operation.LastAttempt(AdmitPurpose(operation));
   if (admitted == nullptr || !admitted->Answered(v1::ActionResult::OUTCOME_DONE)) return false;
   for (const std::string& node : operation.nodes) {
-    const IssuedAction* const change = LastAttempt(operation, PurposeOn(operation, node, "switch"));
+    const IssuedAction* const change = operation.LastAttempt(PurposeOn(operation, node, "switch"));
     if (change == nullptr || change->Answered(v1::ActionResult::OUTCOME_REFUSED)) continue;
-    const IssuedAction* const marked = LastAttempt(operation, PurposeOn(operation, node, "release"));
+    const IssuedAction* const marked = operation.LastAttempt(PurposeOn(operation, node, "release"));
     const bool is_told = marked != nullptr && marked->Answered(v1::ActionResult::OUTCOME_DONE);
     if (!IsInPlace(operation, node) || !is_told) return false;
   }
@@ -318,7 +318,7 @@ bool ReleaseMarked(const NodeVisit& visit, Turn* turn) {
 bool ReleasesSealed(Turn* turn) {
   if (!ChangesArchive(turn->op.spec) || turn->op.spec.rollout().catches_up()) return true;
   const std::string purpose = SealPurpose(turn->op);
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
+  const IssuedAction* const last = turn->op.LastAttempt(purpose);
   // What comes after it was begun when it was seen; with the lock given back others may change it.
   if (last != nullptr && IsFollowed(*last, turn->op)) return true;
   if (turn->op.stop.has_value() && !MaySealAfterStop(turn->op)) return true;
@@ -356,7 +356,7 @@ std::string SealRemark(const Operation& operation) {
     return !IsNodesOwn(operation.spec.rollout(), part);
   });
   if (!seals || !has_rule || operation.stop.has_value()) return "";
-  const IssuedAction* const last = LastAttempt(operation, SealPurpose(operation));
+  const IssuedAction* const last = operation.LastAttempt(SealPurpose(operation));
   if (last != nullptr && last->Answered(v1::ActionResult::OUTCOME_DONE)) return "";
   return absl::StrCat("earlier releases may still serve, because the rule could not be updated: ",
                       last != nullptr && last->ended && !last->unanswered ? last->result.message()
@@ -377,22 +377,7 @@ std::string MarkOf(const v1::ClusterDescription& description, const std::string&
 }
 
 const v1::ReleaseRuleFact* FindReleaseRule(const HostView& host, const std::string& mark) {
-  for (const v1::ReleaseRuleFact& rule : host.report.cib().release_rules()) {
-    if (rule.mark() == mark) return &rule;
-  }
-  return nullptr;
-}
-
-std::string ReleaseOfNode(const v1::ReleaseRuleFact& rule, const std::string& node) {
-  for (const v1::NodeMark& marked : rule.nodes()) {
-    if (marked.node() == node) return marked.release();
-  }
-  return "";
-}
-
-bool MayServe(const v1::ReleaseRuleFact& rule, const std::string& node) {
-  const std::string release = ReleaseOfNode(rule, node);
-  return !release.empty() && std::count(rule.allowed().begin(), rule.allowed().end(), release) > 0;
+  return FindBy(host.report.cib().release_rules(), &v1::ReleaseRuleFact::mark, mark);
 }
 
 }  // namespace jettyfleet

@@ -31,9 +31,6 @@ std::string MarkOf(const v1::ClusterDescription& description, const std::string&
 
 // nullptr: the CIB as `host` read it has no such rule.
 const v1::ReleaseRuleFact* FindReleaseRule(const HostView& host, const std::string& mark);
-// The rule's release of `node`; empty: it has none.
-std::string ReleaseOfNode(const v1::ReleaseRuleFact& rule, const std::string& node);
-bool MayServe(const v1::ReleaseRuleFact& rule, const std::string& node);
 
 }  // namespace jettyfleet
 

@@ -68,7 +68,7 @@ v1::ConfigurationPlace PlaceOn(const ClusterView& view, const std::string& named
 
 bool Staged(const std::string& node, const v1::RolloutPart& part, std::size_t number, Turn* turn) {
   const std::string purpose = StagingPurpose(turn->op, node, number);
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
+  const IssuedAction* const last = turn->op.LastAttempt(purpose);
   if (last != nullptr && last->Answered(v1::ActionResult::OUTCOME_DONE)) return true;
   if (last != nullptr && last->ended && !last->unanswered) {
     turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
@@ -78,20 +78,9 @@ bool Staged(const std::string& node, const v1::RolloutPart& part, std::size_t nu
   }
   const HostView* const host = ConnectedNode(turn->view, node);
   if (host == nullptr) return false;  // the staging's deadline bounds the wait
-  switch (JudgeGoal(turn->op, purpose, host->fresh.units, /*seen=*/false)) {
-    case Goal::kMet:
-    case Goal::kWaiting:
-      turn->Ask(*host, Turn::Fact::kUnits, kGatePoll, turn->op.resumed_at);
-      return false;
-    case Goal::kGaveUp:
-      turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-                 absl::StrCat(
-                     "the agent on ", node,
-                     " did not answer the request to stage the archive; see its log: journalctl -u jettyfleet-agent"));
-      return false;
-    case Goal::kIssue:
-      break;
-  }
+  const Goal goal = turn->Pursue(purpose, host->fresh.units, /*seen=*/false, "answer the request to stage the archive");
+  if (goal == Goal::kWaiting) turn->Ask(*host, Turn::Fact::kUnits, kGatePoll, turn->op.resumed_at);
+  if (goal != Goal::kIssue) return false;
   v1::Action action;
   *action.mutable_stage_archive() = StagingOf(turn->view, turn->op.spec, node, part);
   turn->Act(node, node, purpose, action, StagingTimeOf(turn->op.spec.rollout()));
@@ -221,29 +210,15 @@ bool ChangeArchive(const NodeVisit& visit, Turn* turn) {
   const HostView* const host = ConnectedNode(turn->view, visit.node);
   if (host == nullptr) return false;  // the step's deadline bounds the wait
   const std::string purpose = PurposeOn(turn->op, visit.node, "switch");
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
-  switch (JudgeGoal(turn->op, purpose, host->fresh.units, IsInPlace(turn->op, visit.node))) {
-    case Goal::kMet:
-      return ReleaseMarked(visit, turn);
-    case Goal::kGaveUp:
-      turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-                 absl::StrCat("the agent on ", visit.node,
-                              " did not answer the request to change the archive; see its log: journalctl -u "
-                              "jettyfleet-agent"));
-      return false;
-    case Goal::kWaiting:
-      turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll,
-                last == nullptr || !last->ended ? turn->op.resumed_at : last->ended_at);
-      return false;
-    case Goal::kIssue:
-      break;
-  }
-  Switch(visit, purpose, turn);
-  return false;
+  const Goal goal = turn->Pursue(purpose, host->fresh.units, IsInPlace(turn->op, visit.node),
+                                 "answer the request to change the archive");
+  if (goal == Goal::kWaiting) turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll, turn->op.ShownSince(purpose));
+  if (goal == Goal::kIssue) Switch(visit, purpose, turn);
+  return goal == Goal::kMet && ReleaseMarked(visit, turn);
 }
 
 bool IsChanging(const Operation& operation, const std::string& node) {
-  const IssuedAction* const last = LastAttempt(operation, PurposeOn(operation, node, "switch"));
+  const IssuedAction* const last = operation.LastAttempt(PurposeOn(operation, node, "switch"));
   return last != nullptr && !last->ended;
 }
 
@@ -255,11 +230,9 @@ v1::Answer ServesRelease(const Operation& operation, const v1::ResourceDescripti
   }
   // After a stop nothing is switched any more: a node that did not get the archive serves what it had.
   if (operation.stop.has_value() && !IsInPlace(operation, host.host)) return v1::ANSWER_YES;
-  for (const v1::HttpFact& fact : host.report.http()) {
-    if (fact.resource() != resource.name() || fact.version().empty()) continue;
-    return fact.version() == version ? v1::ANSWER_YES : v1::ANSWER_NO;
-  }
-  return v1::ANSWER_UNSPECIFIED;
+  const v1::HttpFact* const http = HttpOf(host, resource);
+  if (http == nullptr || http->version().empty()) return v1::ANSWER_UNSPECIFIED;
+  return http->version() == version ? v1::ANSWER_YES : v1::ANSWER_NO;
 }
 
 absl::Time WatchedUntil(const Operation& operation) {
@@ -339,16 +312,12 @@ std::string VersionOf(const ClusterView& view, const std::string& resource, cons
   // Of an instance that has ended, the version is that of its last answer.
   const v1::UnitFact* const unit = UnitOf(*host, *described);
   if (unit != nullptr && unit->active_state() != "active") return "";
-  for (const v1::HttpFact& fact : host->report.http()) {
-    if (fact.resource() == resource) return fact.version();
-  }
-  return "";
+  const v1::HttpFact* const http = HttpOf(*host, *described);
+  return http == nullptr ? "" : http->version();
 }
 
 bool MayHaveChanged(const Operation& operation, const std::string& node) {
-  const std::vector<const IssuedAction*> attempts = operation.Attempts(PurposeOn(operation, node, "switch"));
-  return std::any_of(attempts.begin(), attempts.end(),
-                     [](const IssuedAction* attempt) { return !attempt->Answered(v1::ActionResult::OUTCOME_REFUSED); });
+  return operation.MayHaveRun(PurposeOn(operation, node, "switch"));
 }
 
 bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {

@@ -200,8 +200,7 @@ std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   std::vector<std::string> not_changed;
   for (const std::string& node : rollback.spec.nodes()) {
     if (IsInPlace(rollback, node)) continue;
-    const bool visited = std::any_of(rollback.visits.begin(), rollback.visits.end(),
-                                     [&node](const NodeVisit& visit) { return visit.node == node; });
+    const bool visited = FindBy(rollback.visits, &NodeVisit::node, node) != nullptr;
     (visited ? not_changed : not_visited).push_back(node);
   }
   // Who has just held it up holds up the others no more.

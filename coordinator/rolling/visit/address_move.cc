@@ -228,8 +228,6 @@ bool MoveAddresses(const NodeVisit& visit, Turn* turn) {
   return false;
 }
 
-bool FreeAddresses(const NodeVisit& visit, Turn* turn) { return PursueAddressUndo(visit.node, turn); }
-
 bool RestsWithAddresses(const NodeVisit& visit, const Turn& turn) {
   const HostView* const dc = DcView(turn.view);
   absl::Time freed = absl::InfinitePast();

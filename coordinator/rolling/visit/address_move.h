@@ -26,10 +26,7 @@ std::vector<LeavingAddress> LeavingAddresses(const ClusterView& view, const v1::
 // DRAIN: true once the node has none of them any more, and the cluster rests.
 bool MoveAddresses(const NodeVisit& visit, Turn* turn);
 
-// LB_READY: lets them come back. True once nothing of ours keeps them away.
-bool FreeAddresses(const NodeVisit& visit, Turn* turn);
-
-// CLUSTER_IDLE: true once the cluster was seen at rest after that.
+// CLUSTER_IDLE: true once the cluster was seen at rest after they were let come back.
 bool RestsWithAddresses(const NodeVisit& visit, const Turn& turn);
 
 }  // namespace jettyfleet

@@ -15,10 +15,10 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/fault/fault.h"
 #include "coordinator/rolling/gate/absence.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/rollout/node_task.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/timing.h"
 #include "coordinator/rolling/visit/visit.h"
@@ -51,7 +51,7 @@ void Begin(const NodeVisit& visit, const std::string& purpose, Turn* turn) {
 
 // Half of its time after a lease was armed last; sooner where a renewal did not work, since nothing ends the task.
 bool IsRenewalDue(const std::string& purpose, absl::Time armed, Turn* turn) {
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
+  const IssuedAction* const last = turn->op.LastAttempt(purpose);
   if (last != nullptr && !last->ended) return false;
   const absl::Duration lease = FromProto(turn->op.spec.lease());
   const bool worked = last == nullptr || last->Answered(v1::ActionResult::OUTCOME_DONE);
@@ -70,7 +70,7 @@ void RenewLeases(const NodeVisit& visit, Turn* turn) {
   }
   for (const HeldServer& server : ServersToHold(turn->op, turn->view, visit)) {
     if (server.lb == nullptr || ended.contains(LbLeaseId(turn->op.id, visit.node, server.index))) continue;
-    const std::string purpose = PurposeOn(turn->op, visit.node, absl::StrCat("renew-", LbName(server.index)).c_str());
+    const std::string purpose = PurposeOn(turn->op, visit.node, absl::StrCat("renew-", LbName(server.index)));
     if (!IsRenewalDue(purpose, visit.Entered(v1::NODE_STEP_MAINT), turn)) continue;
     HoldServer(visit.node, server, purpose, v1::LbServerFact::ADMIN_STATE_MAINT, turn);
   }
@@ -109,7 +109,7 @@ absl::Time PlanDeadline(const std::string& node, absl::Time since, const Turn& t
 const IssuedAction* PlanOf(const std::string& node, absl::Time since, Turn* turn) {
   const v1::TaskSpec& task = turn->op.spec.rollout().task();
   const std::string purpose = PurposeOn(turn->op, node, "plan");
-  const IssuedAction* const last = LastAttempt(turn->op, purpose);
+  const IssuedAction* const last = turn->op.LastAttempt(purpose);
   if (last != nullptr && last->ended && !last->unanswered && last->ended_at >= since - kTaskPlanCounts) return last;
   const bool is_connected = ConnectedNode(turn->view, node) != nullptr;
   const absl::Time deadline = PlanDeadline(node, since, *turn);
@@ -130,12 +130,11 @@ const IssuedAction* PlanOf(const std::string& node, absl::Time since, Turn* turn
 }
 
 // Nobody fences it once the others have seen it go.
-bool HasLeftMembership(const std::string& node, Turn* turn) {
+bool HasLeftMembership(const NodeVisit& visit, Turn* turn) {
   const HostView* const dc = DcView(turn->view);
-  if (dc == nullptr || dc->host == node) return false;
+  if (dc == nullptr || dc->host == visit.node) return false;
   turn->Ask(*dc, Turn::Fact::kCluster, kClusterPoll, turn->op.resumed_at);
-  const v1::ClusterNodeFact* const member = FindMember(dc->report.cluster().nodes(), node);
-  return dc->fresh.cluster >= turn->op.resumed_at && member != nullptr && !member->online() && !member->unclean();
+  return NodeIsGone(visit, turn->view, turn->op.resumed_at);
 }
 
 std::string Refusal(const IssuedAction& plan, const std::string& node) {
@@ -199,28 +198,19 @@ bool DoTask(const NodeVisit& visit, Turn* turn) {
     const HostView* const host = ConnectedNode(turn->view, visit.node);
     if (host == nullptr) return false;  // the task's deadline bounds the wait
     turn->Ask(*host, Turn::Fact::kUnits, kGatePoll, turn->op.resumed_at);
-    switch (JudgeGoal(turn->op, purpose, host->fresh.units, /*seen=*/false)) {
-      case Goal::kIssue:
-        // It was told of the task by a coordinator that died then, has not begun, and may be back in service.
-        if (HasLostHold(turn->op, visit, turn->view)) {
-          BeginAnew(visit, turn);
-        } else {
-          Begin(visit, purpose, turn);
-        }
-        break;
-      case Goal::kGaveUp:
-        turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-                   absl::StrCat("the agent on ", visit.node,
-                                " did not answer the request to start the task; see its log: journalctl -u "
-                                "jettyfleet-agent"));
-        break;
-      case Goal::kMet:
-      case Goal::kWaiting:
-        break;
+    if (turn->Pursue(purpose, host->fresh.units, /*seen=*/false, "answer the request to start the task") !=
+        Goal::kIssue) {
+      return false;
+    }
+    // It was told of the task by a coordinator that died then, has not begun, and may be back in service.
+    if (HasLostHold(turn->op, visit, turn->view)) {
+      BeginAnew(visit, turn);
+    } else {
+      Begin(visit, purpose, turn);
     }
     return false;
   }
-  if (IsByHand(turn->op.spec) && fact->phase() == Fact::PHASE_TASK) return HasLeftMembership(visit.node, turn);
+  if (IsByHand(turn->op.spec) && fact->phase() == Fact::PHASE_TASK) return HasLeftMembership(visit, turn);
   if (fact->phase() != Fact::PHASE_OVER) {
     NotePhase(visit, fact->phase(), turn);
     if (!turn->wrote()) RenewLeases(visit, turn);

@@ -13,7 +13,6 @@
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit_step.h"
 #include "coordinator/rolling/fault/fault.h"
-#include "coordinator/rolling/fault/node_loss.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/rollout/release_content.h"
@@ -21,7 +20,6 @@
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/traffic_window.h"
 #include "coordinator/rolling/visit/address_move.h"
-#include "coordinator/rolling/visit/next_page.h"
 #include "coordinator/rolling/visit/others.h"
 #include "coordinator/rolling/visit/visit.h"
 
@@ -168,10 +166,8 @@ bool IsCheckedFirst(const Operation& operation, const ClusterView& view, const L
   const std::string resource = of == balancers.end() ? operation.spec.resource() : of->resource();
   return !operation.stop.has_value() && !IsByHand(operation.spec) &&
          std::none_of(operation.visits.begin(), operation.visits.end(), [&](const NodeVisit& visit) {
-           if (visit.node != lease.node) return false;
-           if (resource == operation.spec.resource()) return !visit.instance_went_to.empty();
-           const auto other = visit.others.find(resource);
-           return other != visit.others.end() && !other->second.instance_went_to.empty();
+           const Milestones& seen = resource == operation.spec.resource() ? visit : visit.Other(resource);
+           return visit.node == lease.node && !seen.instance_went_to.empty();
          });
 }
 
@@ -215,7 +211,8 @@ bool SeenDown(const NodeVisit& visit, const Application& application, Turn* turn
 // The application's servers are ready, up, and checked since. True when seen so.
 bool BackInRotation(const NodeVisit& visit, const Application& application, Turn* turn) {
   const bool stays_away =
-      IsByHand(turn->op.spec) || (application.is_own ? StaysAway(visit, *turn) : !WentTo(visit, application).empty());
+      IsByHand(turn->op.spec) ||
+      (application.is_own ? StaysAway(visit, *turn) : !SeenOf(visit, application).instance_went_to.empty());
   // Once a release was sent there is no way back to draining.
   const std::vector<Lease> leases = ServerLeases(visit, *turn, &application);
   const bool released =
@@ -234,7 +231,7 @@ bool BackInRotation(const NodeVisit& visit, const Application& application, Turn
           std::max(released_at, undo.ended_at + (undo.result.until_checked() ? absl::ZeroDuration() : kLbCheckSettle));
     }
     // Nobody has released what was hit without warning: there, what was read before its return says nothing.
-    const absl::Time since = std::max(released_at, ReachedBy(visit, application, v1::NODE_STEP_HTTP_READY));
+    const absl::Time since = std::max(released_at, SeenOf(visit, application).Reached(v1::NODE_STEP_HTTP_READY));
     turn->WakeAt(since);
     turn->Ask(*server.lb, Turn::Fact::kLbServers, kLbPoll, std::min(turn->now, since));
     if (server.lb->fresh.lb_servers < since || TakesTraffic(*server.fact) != v1::ANSWER_YES) return false;
@@ -246,11 +243,9 @@ bool BackInRotation(const NodeVisit& visit, const Application& application, Turn
 bool BringOthersBack(const NodeVisit& visit, Turn* turn) {
   bool all = true;
   for (const Application& other : ApplicationsOn(turn->op, turn->view, visit)) {
-    if (other.is_own || ReachedBy(visit, other, v1::NODE_STEP_LB_READY) != absl::InfinitePast()) continue;
+    if (other.is_own || SeenOf(visit, other).HasReached(v1::NODE_STEP_LB_READY)) continue;
     all = false;
-    const bool serves =
-        ReachedBy(visit, other, v1::NODE_STEP_HTTP_READY) != absl::InfinitePast() || !WentTo(visit, other).empty();
-    if (serves && BackInRotation(visit, other, turn)) {
+    if (ServesAgain(visit, other) && BackInRotation(visit, other, turn)) {
       turn->NoteOther(visit.node, other.resource->name(), v1::NODE_STEP_LB_READY);
     }
   }
@@ -298,11 +293,9 @@ bool KeepOut(const NodeVisit& visit, Turn* turn) {
   for (const HeldServer& server : ServersToHold(turn->op, turn->view, visit)) {
     if (server.lb == nullptr) continue;
     const std::string purpose = KeepPurpose(turn->op, visit.node, LbName(server.index));
-    const std::vector<const IssuedAction*> attempts = turn->op.Attempts(purpose);
-    if (attempts.empty()) {
-      HoldServer(visit.node, server, purpose, v1::LbServerFact::ADMIN_STATE_MAINT, turn);
-    }
-    answered = answered && !attempts.empty() && attempts.back()->ended;
+    const IssuedAction* const last = turn->op.LastAttempt(purpose);
+    if (last == nullptr) HoldServer(visit.node, server, purpose, v1::LbServerFact::ADMIN_STATE_MAINT, turn);
+    answered = answered && last != nullptr && last->ended;
   }
   return answered;
 }
@@ -367,7 +360,7 @@ bool GiveBack(const NodeVisit& visit, Turn* turn) {
   switch (visit.step) {
     case v1::NODE_STEP_LB_READY:
       if (!visit.HasReached(v1::NODE_STEP_LB_READY)) {
-        const bool back = own_back && others_back && FreeAddresses(visit, turn);
+        const bool back = own_back && others_back && PursueAddressUndo(visit.node, turn);
         if (back && !turn->wrote()) turn->Note(visit.node, v1::NODE_STEP_LB_READY);
         return false;
       }
@@ -424,7 +417,7 @@ void BeginAnew(const NodeVisit& visit, Turn* turn) {
   } else if (!SettleServers(ServerLeases(visit, *turn), turn) || AwaitsVerdict(visit, *resource, since, turn)) {
     return;
   }
-  if (FreeAddresses(visit, turn) && !turn->wrote()) turn->Enter(visit.node, v1::NODE_STEP_WAITING, why);
+  if (PursueAddressUndo(visit.node, turn) && !turn->wrote()) turn->Enter(visit.node, v1::NODE_STEP_WAITING, why);
 }
 
 void Restore(const NodeVisit& visit, Turn* turn) {

@@ -1,5 +1,3 @@
-#include "coordinator/rolling/visit/next_page.h"
-
 #include <algorithm>
 
 #include "absl/strings/str_cat.h"
@@ -7,16 +5,15 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {
 namespace {
 
 // What the page said last; null: its agent was not heard since, or does not know such pages.
 const v1::HttpFact* AnswerOf(const HostView& host, const std::string& resource, absl::Time since) {
-  const auto& answers = host.report.next();
-  const auto found = std::find_if(answers.begin(), answers.end(),
-                                  [&](const v1::HttpFact& answer) { return answer.resource() == resource; });
-  return !host.connected || host.fresh.next < since || found == answers.end() ? nullptr : &*found;
+  return !host.connected || host.fresh.next < since ? nullptr
+                                                    : FindBy(host.report.next(), &v1::HttpFact::resource, resource);
 }
 
 std::string Words(const HostView& host, const v1::HttpFact* answer) {
@@ -43,7 +40,8 @@ bool MayNextLeave(const NodeVisit& visit, Turn* turn) {
   bool may = true;
   for (const Application& application : ApplicationsOn(turn->op, turn->view, visit)) {
     const v1::ReadyForNext& page = application.resource->ready_for_next();
-    const std::string& node = WentTo(visit, application).empty() ? visit.node : WentTo(visit, application);
+    const std::string& spare = SeenOf(visit, application).instance_went_to;
+    const std::string& node = spare.empty() ? visit.node : spare;
     const auto found = turn->view.nodes.find(node);
     if (page.path().empty()) continue;
     // A coordinator that has just started does not know it until its agent is back.

@@ -8,7 +8,6 @@
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/traffic_window.h"
-#include "coordinator/rolling/visit/next_page.h"
 #include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {

@@ -6,12 +6,12 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/gate/felt_traffic.h"
 #include "coordinator/rolling/gate/return_wait.h"
+#include "coordinator/rolling/report.h"
 #include "coordinator/rolling/traffic_window.h"
 
 namespace jettyfleet {
@@ -35,9 +35,7 @@ std::set<std::string> Undescribed(const NodeVisit& visit, const ClusterView& vie
     }
   }
   for (const v1::ResourceDescription& resource : view.description.resources()) {
-    for (const v1::InstanceFact* const instance : InstancesOf(fact, resource)) {
-      primitives.erase(PrimitiveOf(instance->resource()));
-    }
+    for (const std::string& described : PrimitivesOf(fact, resource)) primitives.erase(described);
   }
   return primitives;
 }
@@ -51,18 +49,13 @@ std::set<std::string> RunsOn(const v1::ClusterFact& fact, const std::string& pri
   return nodes;
 }
 
-bool HasReached(const NodeVisit& visit, const std::string& resource, v1::NodeStep step) {
-  const auto other = visit.others.find(resource);
-  return other != visit.others.end() && other->second.reached.count(step) > 0;
-}
-
 // Of what nobody has described: when it was gone from the node, and where it has started since.
 void NoteMoves(const NodeVisit& visit, const v1::ClusterFact& fact, Turn* turn) {
   for (const std::string& primitive : Undescribed(visit, turn->view, fact)) {
     const std::set<std::string> nodes = RunsOn(fact, primitive);
-    if (!HasReached(visit, primitive, v1::NODE_STEP_LEAVE)) {
+    if (!visit.Other(primitive).HasReached(v1::NODE_STEP_LEAVE)) {
       if (nodes.count(visit.node) == 0) turn->NoteOther(visit.node, primitive, v1::NODE_STEP_LEAVE);
-    } else if (!HasReached(visit, primitive, v1::NODE_STEP_CLUSTER_START) && !nodes.empty()) {
+    } else if (!visit.Other(primitive).HasReached(v1::NODE_STEP_CLUSTER_START) && !nodes.empty()) {
       turn->NoteOther(visit.node, primitive, v1::NODE_STEP_CLUSTER_START, *nodes.begin());
     }
   }
@@ -74,34 +67,14 @@ std::vector<Application> Others(const Operation& operation, const ClusterView& v
   return others;
 }
 
-bool HasReached(const NodeVisit& visit, const Application& application, v1::NodeStep step) {
-  return ReachedBy(visit, application, step) != absl::InfinitePast();
-}
-
-bool Serves(const NodeVisit& visit, const Application& application) {
-  return HasReached(visit, application, v1::NODE_STEP_HTTP_READY) || !WentTo(visit, application).empty();
-}
-
-// When it was reached after `from`; nothing while either has not been seen.
-void SetSpan(absl::Time from, const OtherInstance& other, v1::NodeStep step,
-             google::protobuf::Duration* (*field)(v1::ApplicationReport*), v1::ApplicationReport* report) {
-  const auto reached = other.reached.find(step);
-  if (from == absl::InfinitePast() || reached == other.reached.end() || reached->second < from) return;
-  *field(report) = ToProto(reached->second - from);
-}
-
 // Nobody drains it: what it costs is the time in which it ran nowhere.
-v1::ApplicationReport MoveOf(const std::string& resource, const OtherInstance& other) {
+v1::ApplicationReport MoveOf(const std::string& resource, const Milestones& other) {
   v1::ApplicationReport report;
   report.set_resource(resource);
   report.set_undescribed(true);
   report.set_instance_went_to(other.instance_went_to);
-  const auto left = other.reached.find(v1::NODE_STEP_LEAVE);
-  if (left != other.reached.end()) {
-    SetSpan(
-        left->second, other, v1::NODE_STEP_CLUSTER_START, [](v1::ApplicationReport* r) { return r->mutable_away(); },
-        &report);
-  }
+  SetSpan(other.Reached(v1::NODE_STEP_LEAVE), other.Reached(v1::NODE_STEP_CLUSTER_START),
+          &v1::ApplicationReport::mutable_away, &report);
   return report;
 }
 
@@ -126,7 +99,7 @@ bool SeeOthersLeave(const NodeVisit& visit, absl::Time since, Turn* turn) {
   for (const Application& other : Others(turn->op, turn->view, visit)) {
     const bool gone =
         UnitActive(*host, *other.resource) == v1::ANSWER_NO && !HoldsInstance(fact, *other.resource, visit.node);
-    if (gone && !HasReached(visit, other, v1::NODE_STEP_LEAVE)) {
+    if (gone && !SeenOf(visit, other).HasReached(v1::NODE_STEP_LEAVE)) {
       turn->NoteOther(visit.node, other.resource->name(), v1::NODE_STEP_LEAVE);
     }
   }
@@ -143,14 +116,14 @@ void NoteOthersReturn(const NodeVisit& visit, absl::Time since, Turn* turn) {
   const bool seen = dc->fresh.cluster >= since;
   if (seen) NoteMoves(visit, fact, turn);
   for (const Application& other : Others(turn->op, turn->view, visit)) {
-    if (Serves(visit, other)) continue;
+    if (ServesAgain(visit, other)) continue;
     turn->Ask(*dc, Turn::Fact::kCluster, kClusterPoll, since);
     if (host != nullptr) turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll, since);
     if (host != nullptr) turn->Ask(*host, Turn::Fact::kHttp, kHttpPoll, since);
     const std::string& name = other.resource->name();
-    if (!HasReached(visit, other, v1::NODE_STEP_CLUSTER_START)) {
+    if (!SeenOf(visit, other).HasReached(v1::NODE_STEP_CLUSTER_START)) {
       // As of the operation's own: what was not seen to leave may still be on its way out, until the cluster rests.
-      const bool has_left = HasReached(visit, other, v1::NODE_STEP_LEAVE) || fact.idle() == v1::ANSWER_YES;
+      const bool has_left = SeenOf(visit, other).HasReached(v1::NODE_STEP_LEAVE) || fact.idle() == v1::ANSWER_YES;
       if (!seen || !has_left) continue;
       const std::string spare = SpareThatKeepsIt(visit, fact, other, *turn);
       if (!spare.empty() || StartedOn(fact, *other.resource).count(visit.node) > 0) {
@@ -158,7 +131,7 @@ void NoteOthersReturn(const NodeVisit& visit, absl::Time since, Turn* turn) {
       }
       continue;
     }
-    const absl::Time started = ReachedBy(visit, other, v1::NODE_STEP_CLUSTER_START);
+    const absl::Time started = SeenOf(visit, other).Reached(v1::NODE_STEP_CLUSTER_START);
     if (host != nullptr && host->fresh.units >= started && host->fresh.http >= started &&
         UnitActive(*host, *other.resource) == v1::ANSWER_YES && PortsBound(*host, *other.resource) == v1::ANSWER_YES &&
         HttpHealthy(*host, *other.resource) == v1::ANSWER_YES) {
@@ -169,7 +142,7 @@ void NoteOthersReturn(const NodeVisit& visit, absl::Time since, Turn* turn) {
 
 bool OthersServe(const NodeVisit& visit, const Turn& turn) {
   const std::vector<Application> others = Others(turn.op, turn.view, visit);
-  return std::all_of(others.begin(), others.end(), [&](const Application& other) { return Serves(visit, other); });
+  return std::all_of(others.begin(), others.end(), [&](const Application& other) { return ServesAgain(visit, other); });
 }
 
 std::string SpareThatKeepsIt(const NodeVisit& visit, const v1::ClusterFact& fact, const Application& application,
@@ -204,15 +177,11 @@ std::vector<v1::ApplicationReport> OthersOfVisit(const Operation& operation, con
     report.set_remark(WhyNotJudged(operation, view, traffic, name));
     report.set_instance_went_to(other->second.instance_went_to);
     const absl::Time back = visit.Entered(v1::NODE_STEP_RESTORE);
-    const OtherInstance& seen = other->second;
-    SetSpan(
-        visit.Entered(v1::NODE_STEP_ACT), seen, v1::NODE_STEP_LEAVE, [](R* r) { return r->mutable_leave(); }, &report);
-    SetSpan(
-        back, seen, v1::NODE_STEP_CLUSTER_START, [](R* r) { return r->mutable_return_cluster(); }, &report);
-    SetSpan(
-        back, seen, v1::NODE_STEP_HTTP_READY, [](R* r) { return r->mutable_return_http(); }, &report);
-    SetSpan(
-        back, seen, v1::NODE_STEP_LB_READY, [](R* r) { return r->mutable_return_lb(); }, &report);
+    const Milestones& seen = other->second;
+    SetSpan(visit.Entered(v1::NODE_STEP_ACT), seen.Reached(v1::NODE_STEP_LEAVE), &R::mutable_leave, &report);
+    SetSpan(back, seen.Reached(v1::NODE_STEP_CLUSTER_START), &R::mutable_return_cluster, &report);
+    SetSpan(back, seen.Reached(v1::NODE_STEP_HTTP_READY), &R::mutable_return_http, &report);
+    SetSpan(back, seen.Reached(v1::NODE_STEP_LB_READY), &R::mutable_return_lb, &report);
   }
   for (const auto& [name, other] : visit.others) {
     if (FindResource(view, name) == nullptr) reports.push_back(MoveOf(name, other));

@@ -191,10 +191,8 @@ class Harm {
 
   // The primitive of a clone; of what is none, itself.
   std::string PrimitiveInClone(const std::string& resource) const {
-    for (const v1::PrimitiveFact& primitive : cib_.primitives()) {
-      if (primitive.clone() == resource) return primitive.id();
-    }
-    return resource;
+    const v1::PrimitiveFact* const primitive = FindBy(cib_.primitives(), &v1::PrimitiveFact::clone, resource);
+    return primitive == nullptr ? resource : primitive->id();
   }
 
   // What must go on while the node comes back: what ran before, and instances that serve clients where they went

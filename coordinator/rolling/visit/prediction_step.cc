@@ -4,7 +4,6 @@
 #include <set>
 #include <utility>
 
-#include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/audit/compare_transition.h"
@@ -37,10 +36,6 @@ Look::Cause CauseOf(const v1::DrillSpec& spec) {
 std::string OwnPrimitive(const v1::ClusterFact& fact, const v1::ResourceDescription& resource) {
   const std::vector<const v1::InstanceFact*> instances = InstancesOf(fact, resource);
   return instances.empty() ? "" : PrimitiveOf(instances.front()->resource());
-}
-
-std::string PredictionPurpose(const NodeVisit& visit, const Turn& turn) {
-  return absl::StrCat(turn.op.id, "/", visit.node, "/predict");
 }
 
 void Record(const NodeVisit& visit, v1::PredictedTransition predicted, Turn* turn) {
@@ -140,7 +135,7 @@ bool TakePrediction(const NodeVisit& visit, Turn* turn) {
   if (visit.predicted.has_value()) return true;
   const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const dc = DcView(turn->view);
-  const std::vector<const IssuedAction*> attempts = turn->op.Attempts(PredictionPurpose(visit, *turn));
+  const std::vector<const IssuedAction*> attempts = turn->op.Attempts(PurposeOn(turn->op, visit.node, "predict"));
   // An answer that an earlier life waited for does not come any more.
   const bool asked = !attempts.empty() && attempts.back()->issued_at >= turn->op.resumed_at;
   if (asked && attempts.back()->ended) {
@@ -163,7 +158,7 @@ bool TakePrediction(const NodeVisit& visit, Turn* turn) {
   if (!look.has_value()) return true;
   v1::Action action;
   *action.mutable_predict_transition() = *look;
-  turn->Act(dc->host, visit.node, PredictionPurpose(visit, *turn), action, kPredictTimeout);
+  turn->Act(dc->host, visit.node, PurposeOn(turn->op, visit.node, "predict"), action, kPredictTimeout);
   return false;
 }
 

@@ -15,8 +15,6 @@
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit_step.h"
 #include "coordinator/rolling/fault/fault.h"
-#include "coordinator/rolling/fault/fault_means.h"
-#include "coordinator/rolling/fault/slow_stop.h"
 #include "coordinator/rolling/gate/felt_traffic.h"
 #include "coordinator/rolling/gate/gate.h"
 #include "coordinator/rolling/gate/mending.h"
@@ -51,9 +49,7 @@ void AskForAll(absl::Time since, Turn* turn) {
   turn->AskAllNodes(Turn::Fact::kUnits, kGatePoll, since);
   turn->AskAllNodes(Turn::Fact::kHttp, kGatePoll, since);
   if (const HostView* dc = DcView(turn->view)) turn->Ask(*dc, Turn::Fact::kCib, kGatePoll, since);
-  for (const auto& [name, host] : turn->view.load_balancers) {
-    if (host.connected) turn->Ask(host, Turn::Fact::kLbServers, kGatePoll, since);
-  }
+  turn->LookAtServers(kGatePoll, since);
 }
 
 // True when the gate is open. Stops the operation when it will not open, or has not in time.
@@ -133,14 +129,12 @@ bool HasBaseline(const NodeVisit& visit, Turn* turn) {
   turn->WakeAt(std::min(end, turn->now + kAnswersPoll));
   if (!is_over) return false;
   if (measured) {
-    const auto window = turn->input.traffic.windows.find(BaselineWindow(turn->op, visit));
-    const bool answered = window != turn->input.traffic.windows.end() && window->second.requests() > 0;
+    const v1::TrafficSummary* const felt = FeltIn(turn->input.traffic.windows, BaselineWindow(turn->op, visit));
+    const bool answered = felt != nullptr && felt->requests() > 0;
     turn->WakeAt(deadline);
     if (!answered && turn->now < deadline) return false;
     if (!answered) {
-      turn->Stop(
-          v1::StopRequested::CAUSE_GATE,
-          WhyNoAnswer(own.traffic.url(), window == turn->input.traffic.windows.end() ? nullptr : &window->second));
+      turn->Stop(v1::StopRequested::CAUSE_GATE, WhyNoAnswer(own.traffic.url(), felt));
       return false;
     }
   }
@@ -189,35 +183,23 @@ bool PutServers(const NodeVisit& visit, AdminState state, const std::string& ver
       continue;
     }
     const std::string purpose = absl::StrCat(turn->op.id, "/", visit.node, "/", verb, "-", LbName(server.index));
-    const std::vector<const IssuedAction*> attempts = turn->op.Attempts(purpose);
-    const bool is_told = !attempts.empty() && attempts.back()->ended;
-    turn->Ask(*server.lb, Turn::Fact::kLbServers, poll,
-              std::max(turn->op.resumed_at, is_told ? attempts.back()->ended_at : absl::InfinitePast()));
+    const IssuedAction* const last = turn->op.LastAttempt(purpose);
+    const bool is_told = last != nullptr && last->ended;
+    turn->Ask(*server.lb, Turn::Fact::kLbServers, poll, std::max(turn->op.resumed_at, turn->op.ShownSince(purpose)));
     const bool seen = server.IsPutInto(state);
     const bool seen_since = server.fact != nullptr && is_told;  // the gate saw it before
-    switch (JudgeGoal(turn->op, purpose, server.lb->fresh.lb_servers, seen)) {
-      case Goal::kIssue:
-        if (visit.health == v1::NODE_HEALTH_SICK && seen_since && TakesTraffic(*server.fact) == v1::ANSWER_YES) {
-          turn->Stop(
-              v1::StopRequested::CAUSE_CLUSTER,
-              absl::StrCat("node ", visit.node, " served nobody, and has clients again; start the rollout anew"));
-          return false;
-        }
-        HoldServer(visit.node, server, purpose, state, turn);
-        all = false;
-        break;
-      case Goal::kWaiting:
-        all = false;
-        break;
-      case Goal::kGaveUp:
-        turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-                   absl::StrCat("the agent on ", server.host, " did not answer '", verb, "' of ", server.backend, "/",
-                                server.server, "; see its log: journalctl -u jettyfleet-agent"));
-        return false;
-      case Goal::kMet:
-        load->Add(*server.fact);
-        break;
+    const Goal goal = turn->Pursue(purpose, server.lb->fresh.lb_servers, seen,
+                                   absl::StrCat("answer '", verb, "' of ", server.backend, "/", server.server));
+    if (goal == Goal::kGaveUp) return false;
+    if (goal == Goal::kMet) load->Add(*server.fact);
+    all = all && goal == Goal::kMet;
+    if (goal != Goal::kIssue) continue;
+    if (visit.health == v1::NODE_HEALTH_SICK && seen_since && TakesTraffic(*server.fact) == v1::ANSWER_YES) {
+      turn->Stop(v1::StopRequested::CAUSE_CLUSTER,
+                 absl::StrCat("node ", visit.node, " served nobody, and has clients again; start the rollout anew"));
+      return false;
     }
+    HoldServer(visit.node, server, purpose, state, turn);
   }
   return all;
 }
@@ -359,22 +341,10 @@ void ActOnNode(const NodeVisit& visit, Turn* turn) {
   }
   const v1::CibEntryFact* entry = FindCibEntry(*dc, CibLeaseId(turn->op.id, visit.node));
   const bool seen = entry != nullptr && FromProto(entry->ends_at()) > turn->now;
-  switch (JudgeGoal(turn->op, purpose, dc->fresh.cib, seen)) {
-    case Goal::kMet:
-      turn->Enter(visit.node, v1::NODE_STEP_LEAVE);
-      return;
-    case Goal::kGaveUp:
-      turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-                 absl::StrCat("the agent on ", attempts.back()->host,
-                              " did not answer; see its log: journalctl -u jettyfleet-agent"));
-      return;
-    case Goal::kWaiting:
-      turn->Ask(*dc, Turn::Fact::kCib, kClusterPoll,
-                attempts.empty() || !attempts.back()->ended ? turn->op.resumed_at : attempts.back()->ended_at);
-      return;
-    case Goal::kIssue:
-      break;
-  }
+  const Goal goal = turn->Pursue(purpose, dc->fresh.cib, seen);
+  if (goal == Goal::kMet) turn->Enter(visit.node, v1::NODE_STEP_LEAVE);
+  if (goal == Goal::kWaiting) turn->Ask(*dc, Turn::Fact::kCib, kClusterPoll, turn->op.ShownSince(purpose));
+  if (goal != Goal::kIssue) return;
   if (turn->op.IsBusyForOthers(dc->host, visit.node)) return;  // its answer wakes the operation
   if (AwaitsSlowStop(visit, *turn)) {
     if (MayLeave(visit, turn)) SlowStop(visit, turn);

@@ -51,6 +51,16 @@ void FinishVisit(const NodeVisit& visit, Turn* turn);
 // as long as a step may take, and the visit ends with its problem named.
 void Restore(const NodeVisit& visit, Turn* turn);
 
+// The page by which an application says that the next node may leave (ReadyForNext): with some, those who are left lose
+// data while a node that has returned is still being filled.
+
+// An application that left with the node has such a page.
+bool HasNextPage(const NodeVisit& visit, const Turn& turn);
+
+// NEXT: true once each has said yes since. Stops the operation when one has not in its time, which begins anew with the
+// connection of whoever asks it.
+bool MayNextLeave(const NodeVisit& visit, Turn* turn);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_VISIT_VISIT_H_

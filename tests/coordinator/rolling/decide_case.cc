@@ -2,7 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
-#include "coordinator/rolling/audit/baseline.h"
+#include "coordinator/rolling/audit/audit.h"
 #include "coordinator/rolling/decide.h"
 
 namespace jettyfleet {

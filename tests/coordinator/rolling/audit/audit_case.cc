@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/rolling/audit/baseline.h"
+#include "coordinator/rolling/audit/audit.h"
 
 namespace jettyfleet {
 namespace {

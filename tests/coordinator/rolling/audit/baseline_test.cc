@@ -1,8 +1,7 @@
-#include "coordinator/rolling/audit/baseline.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "coordinator/rolling/audit/audit.h"
 #include "tests/coordinator/rolling/audit/audit_case.h"
 
 namespace jettyfleet {
