@@ -1,5 +1,3 @@
-#include "client/argument_text.h"
-
 #include <unistd.h>
 
 #include <cstddef>
@@ -7,6 +5,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "client/cli.h"
 #include "common/text.h"
 
 namespace jettyfleet {

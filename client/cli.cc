@@ -5,7 +5,6 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <sstream>
 #include <utility>
 
@@ -13,12 +12,12 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/command/commands.h"
-#include "client/command/operation_commands.h"
 #include "client/completion.h"
 #include "client/console.h"
 #include "client/coordinators.h"
 #include "client/options.h"
 #include "client/session.h"
+#include "common/proto_time.h"
 #include "common/render/text.h"
 #include "common/settings_file.h"
 #include "common/version.h"
@@ -30,7 +29,9 @@ constexpr char kFooter[] =
     "Exit status: 0 yes or success; 1 no, failed or unknown; 2 usage error; 3 coordinator unreachable or access "
     "denied; 4 refused.\n";
 
-// Reads a command line into `settings` and `command`. CLI11 reports by exceptions; they end in Parse.
+constexpr char kWhichCluster[] = "The cluster's name; may be left out if there is only one";
+
+// Reads a command line into `settings`, a command and its arguments. CLI11 reports by exceptions; they end in Parse.
 class CommandLine {
  public:
   CommandLine(Settings* settings, const Console& console) : settings_(*settings), console_(console) {
@@ -54,26 +55,18 @@ class CommandLine {
     AddRollout();
     Group("Archives and rollouts");
     AddDrill();
-    AddScheduleOptions(Add(app_, "schedule", "Show and control scheduled drills"), &schedule_,
-                       [this](CLI::App* command, Command call) {
-                         command->fallthrough();
-                         OnChosen(command, std::move(call));
-                       });
+    AddSchedule();
     Group("Drills");
     AddBackup();
     AddNotify();
-    AddPkiOptions(Add(app_, "pki", "Make and show the fleet's certificates, and deny them"), &pki_, settings_,
-                  console_, [this](CLI::App* command, std::function<ExitCode()> call) {
-                    command->fallthrough();
-                    OnChosenLocally(command, std::move(call));
-                  });
+    CLI::App& pki = AddFamily(app_, "pki", "Make and show the fleet's certificates, and deny them");
+    AddPkiCommands([&](const char* name, const char* what, auto run) { return AddLocal(pki, name, what, run); },
+                   &given_);
     AddComplete();
     AddStandbyReport();
-    Add(app_, "version", "Print the version")->callback([this] {
-      run_ = [this] {
-        console_.out << "jettyfleet " << kVersion << std::endl;
-        return kExitYes;
-      };
+    AddLocal(app_, "version", "Print the version", [this](Session&, const Arguments&) {
+      console_.out << "jettyfleet " << kVersion << std::endl;
+      return kExitYes;
     });
     Group("Administration");
   }
@@ -107,33 +100,31 @@ class CommandLine {
     if (settings_.output == Output::kHtml && !is_one(html_)) {
       return FailUsage(console_, "-o html is supported only by report and drill report, which also accepts rollouts");
     }
-    return run_();
+    // Monitoring shows what is on standard output.
+    const Console both{console_.out, console_.out};
+    Session session(settings_, given_.as_plugin ? both : console_);
+    return run_(session, given_);
   }
 
  private:
-  using Command = std::function<ExitCode(Session&)>;
+  using Command = std::function<ExitCode(Session&, const Arguments&)>;
 
-  CLI::App* Add(CLI::App& parent, const char* name, const char* what) {
-    CLI::App* const command = parent.add_subcommand(name, what);
-    command->fallthrough();
-    return command;
+  // A command that only has others below it.
+  static CLI::App& AddFamily(CLI::App& parent, const char* name, const char* what) {
+    return *parent.add_subcommand(name, what)->require_subcommand(1);
+  }
+
+  // A command whose session is not opened.
+  CLI::App* AddLocal(CLI::App& parent, const char* name, const char* what, Command run) {
+    return parent.add_subcommand(name, what)->callback([this, run] { run_ = run; });
   }
 
   // A command that needs the coordinator.
-  void OnChosen(CLI::App* command, Command call) {
-    command->callback([this, call = std::move(call)] {
-      run_ = [this, call] {
-        // Monitoring shows what is on standard output.
-        const Console both{console_.out, console_.out};
-        Session session(settings_, as_plugin_ ? both : console_);
-        const ExitCode opened = session.Open();
-        return opened == kExitYes ? call(session) : opened;
-      };
+  CLI::App* Add(CLI::App& parent, const char* name, const char* what, Command run) {
+    return AddLocal(parent, name, what, [run](Session& session, const Arguments& arguments) {
+      const ExitCode opened = session.Open();
+      return opened == kExitYes ? run(session, arguments) : opened;
     });
-  }
-
-  void OnChosenLocally(CLI::App* command, std::function<ExitCode()> call) {
-    command->callback([this, call = std::move(call)] { run_ = call; });
   }
 
   // The last command that was understood.
@@ -173,30 +164,22 @@ class CommandLine {
 
   // For deploy/standby/jettyfleet-standby.
   void AddStandbyReport() {
-    CLI::App* const report = Add(app_, "standby-report", "Tell the coordinator whether this host could take over");
+    CLI::App* const report =
+        Add(app_, "standby-report", "Tell the coordinator whether this host could take over", RunStandbyReport);
+    v1::StandbyReport* const standby = &given_.standby;
     report->group("");
-    report->add_option("--host", *standby_.mutable_host())->required();
-    report->add_option("--installed", *standby_.mutable_version())->required();
-    report->add_option("--reason", *standby_.mutable_why());
-    const std::map<std::string, v1::Answer> answers = {
-        {"yes", v1::ANSWER_YES}, {"no", v1::ANSWER_NO}, {"unknown", v1::ANSWER_UNSPECIFIED}};
-    const auto add_answer = [report, answers](const char* name, std::function<void(v1::Answer)> set) {
-      report->add_option_function<std::string>(
-                name, [answers, set = std::move(set)](const std::string& text) { set(answers.at(text)); })
-          ->check(CLI::IsMember(answers))
-          ->required();
-    };
-    add_answer("--takes-over", [this](v1::Answer answer) { standby_.set_takes_over(answer); });
-    add_answer("--in-sync", [this](v1::Answer answer) { standby_.set_in_sync(answer); });
-    OnChosen(report, [this](Session& session) { return RunStandbyReport(session, standby_); });
+    report->add_option("--host", *standby->mutable_host())->required();
+    report->add_option("--installed", *standby->mutable_version())->required();
+    report->add_option("--reason", *standby->mutable_why());
+    const Choices<v1::Answer> answers = {
+        {"no", v1::ANSWER_NO}, {"unknown", v1::ANSWER_UNSPECIFIED}, {"yes", v1::ANSWER_YES}};
+    AddChoiceOption(*report, "--takes-over", "", answers, [=](auto is) { standby->set_takes_over(is); })->required();
+    AddChoiceOption(*report, "--in-sync", "", answers, [=](auto is) { standby->set_in_sync(is); })->required();
   }
 
   // For the shells, in deploy/completion.
   void AddComplete() {
-    CLI::App* const complete = Add(app_, "complete", "Print what may come next on a command line");
-    complete->group("");
-    complete->add_option("words", words_, "What was typed, the last word being incomplete");
-    OnChosenLocally(complete, [this] {
+    const auto run = [this](Session&, const Arguments&) {
       Completion completion = CompletionOf(app_, words_);
       if (completion.asked != Asked::kNothing) AskForWords(completion.asked, &completion.words);
       const std::string typed = words_.empty() ? "" : words_.back();
@@ -205,7 +188,9 @@ class CommandLine {
       }
       console_.out << std::flush;
       return kExitYes;
-    });
+    };
+    CLI::App* const complete = AddLocal(app_, "complete", "Print what may come next on a command line", run)->group("");
+    complete->add_option("words", words_, "What was typed, the last word being incomplete");
   }
 
   // Nobody who presses a key wants to wait, or to read an error.
@@ -215,10 +200,7 @@ class CommandLine {
     settings_.timeout = absl::Milliseconds(800);
     Session session(settings_, quiet);
     if (session.Open() != kExitYes) return;
-    const std::vector<std::string> found = asked == Asked::kClusters     ? ClusterNames(session)
-                                           : asked == Asked::kNodes      ? NodeNames(session)
-                                           : asked == Asked::kOperations ? OperationIds(session)
-                                                                         : ArchiveNames(session);
+    const std::vector<std::string> found = KnownWords(session, asked);
     words->insert(words->end(), found.begin(), found.end());
   }
 
@@ -229,512 +211,382 @@ class CommandLine {
         ->capture_default_str();
     app_.add_option("--certs", settings_.certs, "Directory of ca.pem, cert.pem and key.pem")->capture_default_str();
     app_.add_flag("--insecure", settings_.insecure, "Connect without TLS; only to loopback addresses");
-    app_.add_option_function<std::string>(
-            "-o,--output",
-            [this](const std::string& text) {
-              settings_.output = text == "json"    ? Output::kJson
-                                 : text == "junit" ? Output::kJunit
-                                 : text == "html"  ? Output::kHtml
-                                                   : Output::kTable;
-            },
-            "text (or table, the same), json, junit for check, drill show and rollout show, or html for drill report and report")
-        ->check(CLI::IsMember({"text", "table", "json", "junit", "html"}));
+    const Choices<Output> outputs = {{"text", Output::kTable},
+                                     {"table", Output::kTable},
+                                     {"json", Output::kJson},
+                                     {"junit", Output::kJunit},
+                                     {"html", Output::kHtml}};
+    AddChoiceOption(app_, "-o,--output",
+                    "text (or table, the same), json, junit for check, drill show and rollout show, or html for drill "
+                    "report and report",
+                    outputs, [this](Output output) { settings_.output = output; });
     AddDurationOption(app_, "--timeout", "Maximum time to wait for an answer, such as 10s",
                       [this](absl::Duration timeout) { settings_.timeout = timeout; });
   }
 
-  void AddCluster(CLI::App* command) {
-    command->add_option("cluster", cluster_, "The cluster's name; may be left out if there is only one");
+  // A command whose first argument is a cluster's name.
+  CLI::App* AddAboutCluster(CLI::App& parent, const char* name, const char* what, Command run,
+                            const char* which = kWhichCluster) {
+    CLI::App* const command = Add(parent, name, what, run);
+    command->add_option("cluster", given_.cluster, which);
+    return command;
   }
 
-  // A command that needs no more than a cluster's name.
-  void AddAboutCluster(CLI::App& parent, const char* name, const char* what,
-                       ExitCode (*run)(Session&, const std::string&)) {
-    CLI::App* const command = Add(parent, name, what);
-    AddCluster(command);
-    OnChosen(command, [this, run](Session& session) { return run(session, cluster_); });
+  CLI::App* AddAboutNode(CLI::App& parent, const char* name, const char* what, Command run, bool needs_why = true) {
+    CLI::App* const command = Add(parent, name, what, run);
+    command->add_option("node", given_.node, "The node")->required();
+    AddClusterOption(command);
+    AddWhy(command, needs_why);
+    return command;
   }
+
+  CLI::App* AddAboutDrill(CLI::App& drill, const char* name, const char* what, Command run) {
+    CLI::App* const command = Add(drill, name, what, run);
+    command->add_option("id", given_.id, "The drill's id (default: the running or newest one)");
+    AddClusterOption(command);
+    return command;
+  }
+
+  CLI::App* AddAboutRollout(CLI::App& rollout, const char* name, const char* what, CommandFunction run) {
+    CLI::App* const command = Add(rollout, name, what, [run](Session& session, const Arguments& arguments) {
+      return RunOnRollout(session, arguments, run);
+    });
+    command->add_option("id", given_.id, "The rollout's id (default: the newest)");
+    AddClusterOption(command);
+    return command;
+  }
+
+  void AddClusterOption(CLI::App* command) { command->add_option("--cluster", given_.cluster, kWhichCluster); }
 
   CLI::Option* AddSelector(CLI::App* command) {
-    return command->add_option("-l,--selector", selector_,
+    return command->add_option("-l,--selector", given_.selector,
                                "Only clusters with these labels, such as env=prod,site!=lab");
   }
 
   void AddWhy(CLI::App* command, bool required) {
-    command->add_option("--why", why_, "The reason, for the journal")->required(required);
+    command->add_option("--why", given_.why, "The reason, for the journal")->required(required);
+  }
+
+  void AddDetach(CLI::App* command) {
+    command->add_flag("--detach", given_.detach, "Return immediately; do not follow the operation");
+  }
+
+  void AddWait(CLI::App* start) {
+    CLI::Option* const wait = AddDurationOption(
+        *start, "--wait", "Maximum time to wait for another operation on the cluster to end (default: refuse at once)",
+        [this](absl::Duration time) { given_.wait = time; });
+    if (CLI::Option* const many = start->get_option_no_throw("--selector")) wait->excludes(many);
+  }
+
+  // For `drill show` and `rollout show`.
+  void AddShowOptions(CLI::App* show) {
+    show->add_flag("--seconds", given_.with_seconds, "Include the traffic of each second");
+    junit_.push_back(show);
   }
 
   void AddReadCommands() {
-    CLI::App* const status =
-        Add(app_, "status", "Show a cluster node by node; without CLUSTER, the ten least healthy clusters");
-    AddCluster(status);
-    status->add_flag("--plugin", as_plugin_, "Answer as a plugin for Icinga or Nagios: one line, exit status 0 to 3");
-    OnChosen(status, [this](Session& session) {
-      return as_plugin_ ? static_cast<ExitCode>(RunStatusPlugin(session, cluster_)) : RunStatus(session, cluster_);
-    });
-    CLI::App* const clusters = Add(app_, "clusters", "Show all clusters, a line each");
-    AddSelector(clusters);
-    OnChosen(clusters, [this](Session& session) { return RunClusters(session, selector_); });
+    CLI::App* const status = AddAboutCluster(
+        app_, "status", "Show a cluster node by node; without CLUSTER, the ten least healthy clusters", RunStatus);
+    status->add_flag("--plugin", given_.as_plugin,
+                     "Answer as a plugin for Icinga or Nagios: one line, exit status 0 to 3");
+    AddSelector(Add(app_, "clusters", "Show all clusters, a line each", RunClusters));
     AddAboutCluster(app_, "discover", "Show the Jetty units and the cluster resources that exist", RunDiscover);
     AddAboutCluster(app_, "verify", "Check with every node whether the cluster serves as described", RunVerify);
-    CLI::App* const events = Add(app_, "events", "Print what happened in the fleet, and who did it");
-    AddCluster(events);
-    events->add_flag("--follow", events_.follow, "Keep printing new events");
+    CLI::App* const events =
+        AddAboutCluster(app_, "events", "Print what happened in the fleet, and who did it", RunEvents);
+    events->add_flag("--follow", given_.events.follow, "Keep printing new events");
     AddDurationOption(*events, "--since", "Only events of this time until now, such as 2h",
-                      [this](absl::Duration since) { events_.since = since; });
-    events->add_option("--last", events_.last, "Only so many, the newest (default on a terminal: 50)")
+                      [this](absl::Duration since) { given_.events.since = since; });
+    events->add_option("--last", given_.events.last, "Only so many, the newest (default on a terminal: 50)")
         ->check(CLI::Range(1, 10'000));
-    events->add_flag("--details", events_.details,
-                     "Also what agents were told and answered, step by step; always so where the output is no terminal");
-    events->add_option("--after", events_.after, "Only events after this number, as --details shows it");
-    OnChosen(events, [this](Session& session) {
-      events_.cluster = cluster_;
-      return RunEvents(session, events_);
-    });
-    CLI::App* const evidence =
-        Add(app_, "evidence", "Thread dumps and more of instances that were active and did not answer");
-    evidence->require_subcommand(1);
-    AddAboutCluster(*evidence, "list", "List what nodes have kept", RunEvidenceList);
-    CLI::App* const shown = Add(*evidence, "show", "Print one");
-    shown->add_option("id", id_, "Its id, as shown by evidence list")->required();
-    OnChosen(shown, [this](Session& session) { return RunEvidenceShow(session, id_); });
-    CLI::App* const year = Add(app_, "report", "Print what was drilled, patched and rolled out in a period, for audits");
-    year->add_option("--since", since_, "First day, such as 2026-01-01")->required();
-    year->add_option("--until", until_, "Last day (default: today)");
-    OnChosen(year, [this](Session& session) { return RunYear(session, since_, until_); });
+    events->add_flag(
+        "--details", given_.events.details,
+        "Also what agents were told and answered, step by step; always so where the output is no terminal");
+    events->add_option("--after", given_.events.after, "Only events after this number, as --details shows it");
+    CLI::App& evidence =
+        AddFamily(app_, "evidence", "Thread dumps and more of instances that were active and did not answer");
+    AddAboutCluster(evidence, "list", "List what nodes have kept", RunEvidenceList);
+    CLI::App* const shown = Add(evidence, "show", "Print one", RunEvidenceShow);
+    shown->add_option("id", given_.id, "Its id, as shown by evidence list")->required();
+    CLI::App* const year =
+        Add(app_, "report", "Print what was drilled, patched and rolled out in a period, for audits", RunYear);
+    year->add_option("--since", given_.since, "First day, such as 2026-01-01")->required();
+    year->add_option("--until", given_.until, "Last day (default: today)");
     html_.push_back(year);
-    CLI::App* const access = Add(app_, "access", "Show who may do what");
-    access->require_subcommand(1);
-    CLI::App* const test = Add(*access, "test", "Show what somebody may do on each cluster");
-    test->add_option("name", id_, "The name of their certificate (default: your own)");
-    OnChosen(test, [this](Session& session) { return RunAccessTest(session, id_); });
-    CLI::App* const ui = Add(app_, "ui", "Print an address that signs you in to the web interface");
-    OnChosen(ui, [this](Session& session) { return RunPage(session, settings_.coordinator); });
+    CLI::App& access = AddFamily(app_, "access", "Show who may do what");
+    CLI::App* const test = Add(access, "test", "Show what somebody may do on each cluster", RunAccessTest);
+    test->add_option("name", given_.name, "The name of their certificate (default: your own)");
+    Add(app_, "ui", "Print an address that signs you in to the web interface", RunPage);
   }
 
   void AddCheck() {
-    CLI::App* const check = Add(app_, "check", "Check a cluster's nodes for what breaks a failover");
-    AddCluster(check);
-    check->add_flag("--all", check_.all, "Also list what passed");
-    check->add_option("--only", check_.only, "One area (ports) or check (ports.bound)");
-    check->add_flag("--diff", check_.diff, "Show how configuration files differ between nodes, with secrets masked");
-    check->add_flag("--rehash", check_.rehash, "Read every file again instead of trusting its size and times");
-    CLI::Option* const watch = check->add_flag("--watch", check_.watch, "Repeat the checks and print only changes");
-    AddDurationOption(*check, "--interval", "Time between checks with --watch (default 10s)",
-                      [this](absl::Duration interval) { check_.interval = interval; });
-    check->get_option("--interval")->needs(watch);
-    CLI::Option* const list = check->add_flag("--list", list_checks_, "List every check");
-    CLI::Option* const explain = check->add_option("--explain", explained_, "Explain one check");
+    CLI::App* const check =
+        AddAboutCluster(app_, "check", "Check a cluster's nodes for what breaks a failover", RunCheck);
+    CheckArguments& given = given_.check;
+    check->add_flag("--all", given.all, "Also list what passed");
+    check->add_option("--only", given.only, "One area (ports) or check (ports.bound)");
+    check->add_flag("--diff", given.diff, "Show how configuration files differ between nodes, with secrets masked");
+    check->add_flag("--rehash", given.rehash, "Read every file again instead of trusting its size and times");
+    CLI::Option* const watch = check->add_flag("--watch", given.watch, "Repeat the checks and print only changes");
+    const auto set_interval = [this](absl::Duration interval) { given_.check.interval = interval; };
+    AddDurationOption(*check, "--interval", "Time between checks with --watch (default 10s)", set_interval)
+        ->needs(watch);
+    CLI::Option* const list = check->add_flag("--list", given.list, "List every check");
+    CLI::Option* const explain = check->add_option("--explain", given.explain, "Explain one check");
     list->excludes(explain)->excludes(watch);
     explain->excludes(watch);
-    OnChosen(check, [this](Session& session) {
-      const bool looks = !list_checks_ && explained_.empty();
-      if (session.output() == Output::kJunit && (!looks || check_.watch)) {
-        return FailUsage(console_, "-o junit is not supported with --watch, --list and --explain; use -o json");
-      }
-      if (list_checks_) return RunCheckList(session);
-      if (!looks) return RunCheckExplain(session, explained_);
-      check_.cluster = cluster_;
-      return RunCheck(session, check_);
-    });
     junit_.push_back(check);
   }
 
   // In a file, or as the coordinator has stored it.
   void AddDescription(CLI::App* command) {
     CLI::Option_group* const which = command->add_option_group("description");
-    which->add_option("-f,--file", described_.file, "The description, YAML; - is standard input");
+    which->add_option("-f,--file", given_.file, "The description, YAML; - is standard input");
     CLI::Option* const stored =
-        which->add_flag("--stored", described_.stored, "The description that was applied last, instead of a file");
+        which->add_flag("--stored", given_.stored, "The description that was applied last, instead of a file");
     which->require_option(1);
-    command->add_option("cluster", described_.cluster, "With --stored: the cluster, if there are several")->needs(stored);
+    command->add_option("cluster", given_.cluster, "With --stored: the cluster, if there are several")->needs(stored);
   }
 
   void AddChangeCommands() {
-    CLI::App* const plan = Add(app_, "plan", "Show the pcs commands that apply would run, and what Pacemaker would do");
+    CLI::App* const plan =
+        Add(app_, "plan", "Show the pcs commands that apply would run, and what Pacemaker would do", RunPlan);
     AddDescription(plan);
-    plan->add_flag("--exit-code", tells_changes_, "Exit with 5 instead of 1 if there is something to do");
-    OnChosen(plan, [this](Session& session) { return RunPlan(session, described_, tells_changes_); });
-    CLI::App* const describe = Add(app_, "describe", "Write a description file from a cluster as it is now");
-    AddCluster(describe);
-    CLI::Option* const files = describe->add_flag(
-        "--configuration", with_configuration_, "Write the files that configure Jetty on a node instead, with their passwords");
-    CLI::Option* const out = describe->add_option("--out", configuration_.out, "New directory for these files");
+    plan->add_flag("--exit-code", given_.tells_changes, "Exit with 5 instead of 1 if there is something to do");
+    CLI::App* const describe =
+        AddAboutCluster(app_, "describe", "Write a description file from a cluster as it is now", RunDescribe);
+    CLI::Option* const files =
+        describe->add_flag("--configuration", given_.with_configuration,
+                           "Write the files that configure Jetty on a node instead, with their passwords");
+    CLI::Option* const out = describe->add_option("--out", given_.out, "New directory for these files");
     out->needs(files);
     files->needs(out);
-    describe->add_option("--node", configuration_.node, "Node to read them from (default: any)")->needs(files);
-    describe->add_option("--resource", configuration_.resource, "Resource, if several are described")->needs(files);
-    describe->add_flag("--stored", stored_, "Print the description that the coordinator has, whatever the cluster is like")
-        ->excludes(files);
-    OnChosen(describe, [this](Session& session) {
-      configuration_.cluster = cluster_;
-      return with_configuration_ ? RunDescribeConfiguration(session, configuration_)
-                                 : RunDescribe(session, cluster_, stored_);
-    });
-    CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description");
+    describe->add_option("--node", given_.node, "Node to read them from (default: any)")->needs(files);
+    describe->add_option("--resource", given_.resource, "Resource, if several are described")->needs(files);
+    CLI::Option* const stored = describe->add_flag(
+        "--stored", given_.stored, "Print the description that the coordinator has, whatever the cluster is like");
+    stored->excludes(files);
+    CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
     AddDescription(apply);
-    apply->add_flag("--allow-disruption", apply_.allow_disruption,
+    apply->add_flag("--allow-disruption", given_.allow_disruption,
                     "Also run steps that stop a running instance; its node is drained first");
     AddWhy(apply, false);
-    OnChosen(apply, [this](Session& session) {
-      apply_.description = described_;
-      apply_.why = why_;
-      return RunApply(session, apply_);
-    });
   }
 
   void AddUndo() {
     CLI::App* const abort =
-        Add(app_, "abort", "Stop a drill, rollout, apply or route change, and return to service what it took out");
-    abort->add_option("id", id_, "The operation's id, as shown by status")->required();
+        Add(app_, "abort", "Stop a drill, rollout, apply or route change, and return to service what it took out",
+            RunAbort);
+    abort->add_option("id", given_.id, "The operation's id, as shown by status")->required();
     AddWhy(abort, true);
-    OnChosen(abort, [this](Session& session) { return RunAbort(session, cluster_, id_, why_); });
-    CLI::App* const restore = Add(app_, "restore", "End every ban, standby, drain and fault that jettyfleet has set");
-    AddCluster(restore);
+    CLI::App* const restore =
+        AddAboutCluster(app_, "restore", "End every ban, standby, drain and fault that jettyfleet has set", RunRestore);
     AddWhy(restore, false);
-    OnChosen(restore, [this](Session& session) { return RunRestore(session, cluster_, why_, false); });
-    CLI::App* const takeover =
-        Add(app_, "takeover", "Take over a cluster whose coordinator is lost for good: restore it and remove the lock");
-    AddCluster(takeover);
+    CLI::App* const takeover = AddAboutCluster(
+        app_, "takeover", "Take over a cluster whose coordinator is lost for good: restore it and remove the lock",
+        RunRestoreAndUnlock);
     AddWhy(takeover, true);
-    OnChosen(takeover, [this](Session& session) { return RunRestore(session, cluster_, why_, true); });
   }
 
   void AddNode() {
-    CLI::App* const node = Add(app_, "node", "Take a node out to work on it by hand, and give it back");
-    node->require_subcommand(1);
-    CLI::App* const out = AddRouteOfNode(
-        *node, "out", "Drain a node and stop the cluster on it, so that it may be switched off, until 'node back'");
+    CLI::App& node = AddFamily(app_, "node", "Take a node out to work on it by hand, and give it back");
+    CLI::App* const out = AddAboutNode(
+        node, "out", "Drain a node and stop the cluster on it, so that it may be switched off, until 'node back'",
+        RunNodeOut);
     AddDurationOption(*out, "--for", "When you expect to be done; alerts about the node are silent until then",
-                      [this](absl::Duration time) { out_for_ = time; });
-    out->get_option("--for")->required();
+                      [this](absl::Duration time) { given_.out_for = time; })
+        ->required();
     AddWait(out);
-    OnChosen(out, [this](Session& session) {
-      return RunNodeOut(session, cluster_, route_.node, out_for_, why_, wait_);
-    });
-    CLI::App* const back = Add(*node, "back", "Start the cluster on it again, and wait until it serves");
-    back->add_option("node", route_.node, "The node")->required();
-    back->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    AddWhy(back, false);
-    OnChosen(back, [this](Session& session) { return RunNodeBack(session, cluster_, route_.node, why_); });
+    AddAboutNode(node, "back", "Start the cluster on it again, and wait until it serves", RunNodeBack,
+                 /*needs_why=*/false);
   }
 
   void AddDrill() {
-    CLI::App* const drill = Add(app_, "drill", "Failover drills: take nodes out one by one and bring them back");
-    drill->require_subcommand(1);
-    AddDrillStart(Add(*drill, "start", "Start a drill and follow it"));
-    OnChosenLocally(Add(*drill, "scenarios", "List the scenarios of drills; needs no coordinator"),
-                    [this] { return RunDrillScenarios(console_, settings_.output == Output::kJson); });
-    AddAboutCluster(*drill, "list", "List the drills of all clusters", RunDrillList);
-    CLI::App* const show = AddDrillWithId(*drill, "show", "Show how far a drill is, node by node");
-    show->add_flag("--seconds", with_seconds_, "Include the traffic of each second");
-    OnChosen(show, [this](Session& session) { return RunDrillShow(session, cluster_, id_, with_seconds_); });
-    junit_.push_back(show);
-    CLI::App* const watch = AddDrillWithId(*drill, "watch", "Follow a drill to its end");
-    OnChosen(watch, [this](Session& session) {
-      WatchArguments arguments;
-      arguments.cluster = cluster_;
-      arguments.operation_id = id_;
-      return RunDrillWatch(session, arguments);
-    });
-    CLI::App* const abort = AddDrillWithId(*drill, "abort", "Stop a drill and bring back what it took out");
-    AddWhy(abort, true);
-    OnChosen(abort, [this](Session& session) { return RunAbort(session, cluster_, id_, why_, "drill"); });
-    CLI::App* const report =
-        AddDrillWithId(*drill, "report", "Show how long each step of a drill took, and what clients felt");
-    OnChosen(report, [this](Session& session) { return RunDrillReport(session, cluster_, id_); });
-    html_.push_back(report);
-    CLI::App* const compare = Add(*drill, "compare", "Compare a drill with an earlier one");
-    compare->add_option("before", earlier_id_, "The earlier drill's id (default: the previous one of the same kind)");
-    compare->add_option("id", id_, "The later drill's id (default: the newest)");
-    compare->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    OnChosen(compare, [this](Session& session) { return RunDrillCompare(session, cluster_, earlier_id_, id_); });
-  }
-
-  CLI::App* AddDrillWithId(CLI::App& drill, const char* name, const char* what) {
-    CLI::App* const command = Add(drill, name, what);
-    command->add_option("id", id_, "The drill's id (default: the running or newest one)");
-    command->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    return command;
+    CLI::App& drill = AddFamily(app_, "drill", "Failover drills: take nodes out one by one and bring them back");
+    AddDrillStart(AddAboutCluster(drill, "start", "Start a drill and follow it", RunDrillStart));
+    AddLocal(drill, "scenarios", "List the scenarios of drills; needs no coordinator", RunDrillScenarios);
+    AddAboutCluster(drill, "list", "List the drills of all clusters", RunDrillList);
+    AddShowOptions(AddAboutDrill(drill, "show", "Show how far a drill is, node by node", RunDrillShow));
+    AddAboutDrill(drill, "watch", "Follow a drill to its end", RunDrillWatch);
+    AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and bring back what it took out", RunDrillAbort), true);
+    html_.push_back(AddAboutDrill(drill, "report", "Show how long each step of a drill took, and what clients felt",
+                                  RunDrillReport));
+    CLI::App* const compare = Add(drill, "compare", "Compare a drill with an earlier one", RunDrillCompare);
+    compare->add_option("before", given_.earlier_id,
+                        "The earlier drill's id (default: the previous one of the same kind)");
+    compare->add_option("id", given_.id, "The later drill's id (default: the newest)");
+    AddClusterOption(compare);
   }
 
   void AddDrillStart(CLI::App* start) {
-    CLI::Option* const cluster =
-        start->add_option("cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    CLI::Option* const selector = AddSelector(start)->excludes(cluster);
-    AddDrillOptions(*start, &spec_, &other_scenario_);
-    AddWaveOptions(*start, &fleet_);
+    CLI::Option* const selector = AddSelector(start)->excludes("cluster");
+    AddDrillOptions(*start, &given_);
     for (const char* const of_many : {"--at-once", "--max-failed"}) start->get_option(of_many)->needs(selector);
     AddWhy(start, false);
-    start->add_flag("--detach", detach_, "Return immediately; do not follow the operation");
+    AddDetach(start);
     AddWait(start);
-    start->add_flag("--dry-run", dry_run_,
+    start->add_flag("--dry-run", given_.dry_run,
                     "Show the order, the gate and Pacemaker's predicted reaction; change nothing");
-    OnChosen(start, [this](Session& session) {
-      spec_.set_cluster(cluster_);
-      spec_.set_why(why_);
-      const bool all = other_scenario_ == OtherScenario::kAll;
-      if (other_scenario_ != OtherScenario::kNone && wait_ > absl::ZeroDuration()) {
-        return FailUsage(console_,
-                         "--wait works with one drill of one cluster; leave it out, or name another scenario");
-      }
-      if (other_scenario_ == OtherScenario::kCoordinator) {
-        if (cluster_.empty() && selector_.empty() && !dry_run_) return RunTakeover(session, why_, detach_);
-        return FailUsage(console_, "--scenario coordinator is about no cluster; leave out the cluster and --dry-run");
-      }
-      if (!selector_.empty()) {
-        if (!all) return StartFleet(session, spec_, dry_run_);
-        return FailUsage(console_, "--scenario all works with one cluster only; name one scenario, or use schedules");
-      }
-      if (dry_run_) return all ? RunDrySeries(session, spec_) : RunDrillDryRun(session, spec_);
-      if (all && detach_) {
-        return FailUsage(console_,
-                         "--scenario all starts one drill after another and must keep running; leave out --detach");
-      }
-      if (all) return RunDrillSeries(session, spec_);
-      return RunDrillStart(session, spec_, wait_, detach_);
-    });
   }
 
-  void AddWait(CLI::App* start) {
-    AddDurationOption(*start, "--wait",
-                      "Maximum time to wait for another operation on the cluster to end (default: refuse at once)",
-                      [this](absl::Duration wait) { wait_ = wait; });
-    if (CLI::Option* const many = start->get_option_no_throw("--selector")) start->get_option("--wait")->excludes(many);
+  void AddSchedule() {
+    CLI::App& schedule = AddFamily(app_, "schedule", "Show and control scheduled drills");
+    const char* const only = "Only this cluster (default: all clusters)";
+    const auto add = [&](const char* name, const char* what, Command run, const char* which) {
+      CLI::App* const command = AddAboutCluster(schedule, name, what, run, which);
+      command->add_option("--schedule", given_.schedule, "The schedule's name (default: all schedules)");
+      return command;
+    };
+    AddAboutCluster(schedule, "list", "Show when each schedule's next drill begins, and what prevents it",
+                    RunScheduleList, only);
+    add("history", "Show the result of each scheduled drill, and why one was missed", RunScheduleHistory, only);
+    CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause, only);
+    pause->add_option("--until", given_.until,
+                      "End of the pause: a day, a time ('2027-01-07 08:00') or a duration (36h) (default: until "
+                      "schedule resume)");
+    pause->add_option("--why", given_.why, "The reason, shown with the pause")->required();
+    CLI::App* const resume = add("resume", "Resume schedules that are paused, or suspended after a failed drill",
+                                 RunScheduleResume, "The cluster; without it, the pause of all clusters ends");
+    AddWhy(resume, false);
+    CLI::App* const now =
+        AddAboutCluster(schedule, "run-now", "Start a schedule's drills outside its times", RunScheduleNow);
+    now->add_option("--schedule", given_.schedule, "The schedule's name; may be left out if there is only one");
+    AddWhy(now, false);
   }
 
   void AddRoute() {
-    CLI::App* const route = Add(app_, "route", "Show and change which nodes get traffic from the load balancers");
-    route->require_subcommand(1);
-    AddAboutCluster(*route, "show", "Show each server's state in HAProxy beside its node's in the cluster",
+    CLI::App& route = AddFamily(app_, "route", "Show and change which nodes get traffic from the load balancers");
+    AddAboutCluster(route, "show", "Show each server's state in HAProxy beside its node's in the cluster",
                     RunRouteShow);
 
-    CLI::App* const render = Add(*route, "render", "Print configuration for a load balancer; needs no coordinator");
-    render->require_subcommand(1);
-    CLI::App* const haproxy = Add(*render, "haproxy", "Print the HAProxy backends for a description");
-    haproxy->add_option("-f,--file", file_, "The description, YAML; - is standard input")->required();
-    haproxy->add_option("--host", host_, "The load balancer's host; may be left out if all are alike");
-    OnChosenLocally(haproxy, [this] { return RunRouteRender(console_, file_, host_); });
+    CLI::App& render = AddFamily(route, "render", "Print configuration for a load balancer; needs no coordinator");
+    CLI::App* const haproxy =
+        AddLocal(render, "haproxy", "Print the HAProxy backends for a description", RunRouteRender);
+    haproxy->add_option("-f,--file", given_.file, "The description, YAML; - is standard input")->required();
+    haproxy->add_option("--host", given_.host, "The load balancer's host; may be left out if all are alike");
 
-    CLI::App* const apply = Add(*route, "apply", "Set HAProxy's servers as described");
-    AddCluster(apply);
+    CLI::App* const apply = AddAboutCluster(route, "apply", "Set HAProxy's servers as described", RunRouteApply);
     AddWhy(apply, true);
-    apply->add_flag("--take-over", route_.take_over, "Also set servers to ready that were drained outside jettyfleet");
-    OnChosen(apply, [this](Session& session) { return RunRouteApply(session, RouteOf()); });
+    apply->add_flag("--take-over", given_.route.take_over,
+                    "Also set servers to ready that were drained outside jettyfleet");
 
-    CLI::App* const drain =
-        AddRouteOfNode(*route, "drain", "Take a node out of service on every load balancer, for a limited time");
+    CLI::App* const drain = AddAboutNode(
+        route, "drain", "Take a node out of service on every load balancer, for a limited time", RunRouteDrain);
+    v1::RouteDrainRequest* const times = &given_.route.drain;
     AddDurationOption(*drain, "--lease",
                       "Maximum time the node stays out of service, even if jettyfleet is down (default 30m)",
-                      [this](absl::Duration lease) { route_.lease = lease; });
+                      [times](absl::Duration lease) { *times->mutable_lease() = ToProto(lease); });
     AddDurationOption(*drain, "--deadline",
                       "Maximum time to wait for connections to close (default 30s, or longer with --min and --idle)",
-                      [this](absl::Duration deadline) { route_.deadline = deadline; });
+                      [times](absl::Duration deadline) { *times->mutable_deadline() = ToProto(deadline); });
     AddDurationOption(*drain, "--min", "Minimum time to drain, even if no connection is open",
-                      [this](absl::Duration least) { route_.least = least; });
+                      [times](absl::Duration least) { *times->mutable_min() = ToProto(least); });
     AddDurationOption(*drain, "--idle", "Drain until the server has received no request for this long",
-                      [this](absl::Duration idle) { route_.idle = idle; });
-    OnChosen(drain, [this](Session& session) { return RunRouteDrain(session, RouteOf()); });
+                      [times](absl::Duration idle) { *times->mutable_idle() = ToProto(idle); });
 
-    CLI::App* const restore = AddRouteOfNode(*route, "restore", "Return a node to service on every load balancer");
-    OnChosen(restore, [this](Session& session) { return RunRouteRestore(session, RouteOf()); });
-    AddRouteShift(Add(*route, "shift",
-                      "Return drained nodes to service step by step, starting with a small share of "
-                      "traffic"));
+    AddAboutNode(route, "restore", "Return a node to service on every load balancer", RunRouteRestore);
+    AddRouteShift(Add(route, "shift",
+                      "Return drained nodes to service step by step, starting with a small share of traffic",
+                      RunRouteShift));
   }
 
   void AddRouteShift(CLI::App* shift) {
-    shift->add_option("nodes", route_.nodes, "The nodes, taken out of service by route drain")->required();
-    shift->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
+    shift->add_option("nodes", given_.nodes, "The nodes, taken out of service by route drain")->required();
+    AddClusterOption(shift);
     shift
-        ->add_option("--steps", route_.steps,
+        ->add_option("--steps", given_.route.steps,
                      "Traffic at each step, in percent of the node's full share; ascending, ending with 100 "
                      "(default 5,25,50,100)")
         ->delimiter(',')
         ->allow_extra_args(false);
     AddDurationOption(*shift, "--hold", "Time each step is watched (default 10s)",
-                      [this](absl::Duration hold) { route_.hold = hold; });
-    shift->add_option("--budget-failures", route_.budget_failures, "Failed requests allowed in total")
+                      [this](absl::Duration hold) { given_.route.hold = hold; });
+    shift->add_option("--budget-failures", given_.route.budget_failures, "Failed requests allowed in total")
         ->capture_default_str();
     AddWhy(shift, true);
-    OnChosen(shift, [this](Session& session) { return RunRouteShift(session, RouteOf()); });
-  }
-
-  CLI::App* AddRouteOfNode(CLI::App& route, const char* name, const char* what) {
-    CLI::App* const command = Add(route, name, what);
-    command->add_option("node", route_.node, "The node")->required();
-    command->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    AddWhy(command, true);
-    return command;
-  }
-
-  const RouteArguments& RouteOf() {
-    route_.cluster = cluster_;
-    route_.why = why_;
-    return route_;
   }
 
   void AddArchive() {
-    CLI::App* const archive = Add(app_, "archive", "Store, list and remove archives (WAR files) and configurations for rollouts");
-    archive->require_subcommand(1);
-    CLI::App* const push = Add(*archive, "push", "Upload an archive, or a folder with a configuration, to the coordinator");
-    push->add_option("file", archive_.file, "The archive, such as app.war, or the folder")->required();
-    push->add_option("--name", archive_.name, "The archive's name, such as app")->required();
-    push->add_option("--version", archive_.version,
-                     "Its version, such as 1.4.2; a version can never have other content")
+    CLI::App& archive =
+        AddFamily(app_, "archive", "Store, list and remove archives (WAR files) and configurations for rollouts");
+    CLI::App* const push =
+        Add(archive, "push", "Upload an archive, or a folder with a configuration, to the coordinator", RunArchivePush);
+    push->add_option("file", given_.file, "The archive, such as app.war, or the folder")->required();
+    push->add_option("--name", given_.name, "The archive's name, such as app")->required();
+    push->add_option("--version", given_.version, "Its version, such as 1.4.2; a version can never have other content")
         ->required();
-    push->add_option("--why", archive_.why, "The reason, shown by archive list");
-    push->add_flag("--cannot-go-back", archive_.cannot_go_back,
+    push->add_option("--why", given_.why, "The reason, shown by archive list");
+    push->add_flag("--cannot-go-back", given_.cannot_go_back,
                    "Earlier versions cannot serve any more once this one has, as after a migration of the database: "
                    "rollouts that fail pause, unless told otherwise");
-    OnChosen(push, [this](Session& session) { return RunArchivePush(session, archive_); });
-    CLI::App* const list = Add(*archive, "list", "List the stored archives and their versions");
-    list->add_option("name", archive_.name, "Only archives of this name");
-    OnChosen(list, [this](Session& session) { return RunArchiveList(session, archive_); });
-    CLI::App* const remove = Add(*archive, "remove", "Remove one version of an archive, unless an operation needs it");
-    remove->add_option("name", archive_.name, "Its name")->required();
-    remove->add_option("version", archive_.version, "Its version")->required();
-    remove->add_option("--why", archive_.why, "The reason, for the coordinator's log");
-    OnChosen(remove, [this](Session& session) { return RunArchiveRemove(session, archive_); });
+    CLI::App* const list = Add(archive, "list", "List the stored archives and their versions", RunArchiveList);
+    list->add_option("name", given_.name, "Only archives of this name");
+    CLI::App* const remove =
+        Add(archive, "remove", "Remove one version of an archive, unless an operation needs it", RunArchiveRemove);
+    remove->add_option("name", given_.name, "Its name")->required();
+    remove->add_option("version", given_.version, "Its version")->required();
+    remove->add_option("--why", given_.why, "The reason, for the coordinator's log");
   }
 
   void AddRollout() {
-    CLI::App* const rollout = Add(app_, "rollout", "Deploy an archive to every node, one node at a time");
-    rollout->require_subcommand(1);
-    CLI::App* const plan = Add(*rollout, "plan", "Show the order of nodes; change nothing");
-    AddRolloutStart(plan);
-    OnChosen(plan, [this](Session& session) {
-      if (AsksForWaves(fleet_)) return StartFleet(session, rollout_, /*only_plan=*/true);
-      if (!selector_.empty()) return RunRolloutPlanOfMany(session, rollout_, selector_);
-      rollout_.set_cluster(cluster_);
-      return RunRolloutPlan(session, rollout_);
-    });
-    CLI::App* const start = Add(*rollout, "start", "Start a rollout and follow it");
+    CLI::App& rollout = AddFamily(app_, "rollout", "Deploy an archive to every node, one node at a time");
+    AddRolloutStart(AddAboutCluster(rollout, "plan", "Show the order of nodes; change nothing", RunRolloutPlan));
+    CLI::App* const start = AddAboutCluster(rollout, "start", "Start a rollout and follow it", RunRolloutStart);
     AddRolloutStart(start);
     AddWhy(start, false);
-    start->add_flag("--detach", detach_, "Return immediately; do not follow the operation");
+    AddDetach(start);
     AddWait(start);
-    OnChosen(start, [this](Session& session) {
-      rollout_.set_why(why_);
-      if (AsksForWaves(fleet_)) return StartFleet(session, rollout_, /*only_plan=*/false);
-      if (!selector_.empty()) return RunRolloutStartOfMany(session, rollout_, selector_, detach_);
-      rollout_.set_cluster(cluster_);
-      return RunRolloutStart(session, rollout_, wait_, detach_);
-    });
-    AddAboutCluster(*rollout, "list", "List the rollouts of all clusters", RunRolloutList);
-    AddAboutCluster(*rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
-    CLI::App* const show = AddRolloutWithId(*rollout, "show", "Show how far a rollout is, node by node");
-    show->add_flag("--seconds", with_seconds_, "Include the traffic of each second");
-    OnChosen(show, [this](Session& session) { return RunRolloutShow(session, cluster_, id_, with_seconds_); });
-    junit_.push_back(show);
-    CLI::App* const watch = AddRolloutWithId(*rollout, "watch", "Follow a rollout to its end");
-    OnChosen(watch, [this](Session& session) { return RunRolloutWatch(session, cluster_, id_); });
-    CLI::App* const abort =
-        AddRolloutWithId(*rollout, "abort", "Stop a rollout; nodes that have the new archive keep it");
-    AddWhy(abort, true);
-    OnChosen(abort, [this](Session& session) { return RunRolloutAbort(session, cluster_, id_, why_); });
-    CLI::App* const pause = AddRolloutWithId(*rollout, "pause", "Pause a rollout before its next node");
-    AddWhy(pause, false);
-    OnChosen(pause, [this](Session& session) { return RunRolloutPause(session, cluster_, id_, why_); });
-    CLI::App* const resume = AddRolloutWithId(*rollout, "resume", "Resume a paused rollout");
-    AddWhy(resume, false);
-    OnChosen(resume, [this](Session& session) { return RunRolloutResume(session, cluster_, id_, why_); });
-    CLI::App* const back =
-        AddRolloutWithId(*rollout, "rollback", "Restore the archives and configurations that each node had before a rollout, also while no node serves");
+    AddAboutCluster(rollout, "list", "List the rollouts of all clusters", RunRolloutList);
+    AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
+    AddShowOptions(AddAboutRollout(rollout, "show", "Show how far a rollout is, node by node", RunDrillShow));
+    AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
+    AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new archive keep it", RunAbort),
+           true);
+    AddWhy(AddAboutRollout(rollout, "pause", "Pause a rollout before its next node", RunRolloutPause), false);
+    AddWhy(AddAboutRollout(rollout, "resume", "Resume a paused rollout", RunRolloutResume), false);
+    CLI::App* const back = AddAboutRollout(
+        rollout, "rollback",
+        "Restore the archives and configurations that each node had before a rollout, also while no node serves",
+        RunRolloutRollback);
     AddWhy(back, false);
-    back->add_flag("--detach", detach_, "Return immediately; do not follow the operation");
-    OnChosen(back, [this](Session& session) { return RunRolloutRollback(session, cluster_, id_, why_, detach_); });
+    AddDetach(back);
   }
 
   void AddRolloutStart(CLI::App* command) {
-    CLI::Option* const cluster =
-        command->add_option("cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    AddSelector(command)->excludes(cluster);
-    AddRolloutOptions(*command, &rollout_);
-    AddWaveOptions(*command, &fleet_);
-    AddRolloutWaveOptions(*command, &fleet_);
+    AddSelector(command)->excludes("cluster");
+    AddRolloutOptions(*command, &given_);
     for (const char* const of_many : {"--at-once", "--max-failed", "--waves", "--wave-bake", "--take-back"}) {
-      command->get_option(of_many)->excludes(cluster);
+      command->get_option(of_many)->excludes("cluster");
     }
   }
 
-  // One operation through all clusters that match.
-  ExitCode StartFleet(Session& session, const v1::DrillSpec& operation, bool only_plan) {
-    *fleet_.mutable_operation() = operation;
-    fleet_.set_selector(selector_);
-    return only_plan ? RunFleetPlan(session, fleet_) : RunFleetStart(session, fleet_, detach_);
-  }
-
-  CLI::App* AddRolloutWithId(CLI::App& rollout, const char* name, const char* what) {
-    CLI::App* const command = Add(rollout, name, what);
-    command->add_option("id", id_, "The rollout's id (default: the newest)");
-    command->add_option("--cluster", cluster_, "The cluster's name; may be left out if there is only one");
-    return command;
-  }
-
   void AddBackup() {
-    CLI::App* const backup = Add(app_, "backup", "Save a copy of the coordinator's journal while it runs");
-    backup->add_option("file", file_, "The file to write; must not exist yet")->required();
-    OnChosen(backup, [this](Session& session) { return RunBackup(session, file_); });
-    CLI::App* const restore = Add(app_, "restore-backup",
-                                  "Replace the coordinator's journal with a backup; run on its host while the "
-                                  "coordinator is stopped");
-    restore->add_option("file", file_, "A file written by jettyfleet backup")->required();
-    restore->add_option("--state", state_, "The coordinator's state directory (default: from its settings)");
-    OnChosenLocally(restore, [this] { return RunRestoreBackup(console_, CoordinatorProgram(), file_, state_); });
+    CLI::App* const backup = Add(app_, "backup", "Save a copy of the coordinator's journal while it runs", RunBackup);
+    backup->add_option("file", given_.file, "The file to write; must not exist yet")->required();
+    CLI::App* const restore =
+        AddLocal(app_, "restore-backup",
+                 "Replace the coordinator's journal with a backup; run on its host while the coordinator is stopped",
+                 [this](Session&, const Arguments&) {
+                   return RunRestoreBackup(console_, CoordinatorProgram(), given_.file, given_.state);
+                 });
+    restore->add_option("file", given_.file, "A file written by jettyfleet backup")->required();
+    restore->add_option("--state", given_.state, "The coordinator's state directory (default: from its settings)");
   }
 
   void AddNotify() {
-    CLI::App* const notify = Add(app_, "notify", "Test the notifications about drills and failures");
-    notify->require_subcommand(1);
-    OnChosen(Add(*notify, "test", "Send a test notification to every recipient, and show which ones failed"),
-             RunNotifyTest);
+    CLI::App& notify = AddFamily(app_, "notify", "Test the notifications about drills and failures");
+    Add(notify, "test", "Send a test notification to every recipient, and show which ones failed", RunNotifyTest);
   }
 
   CLI::App app_{"jettyfleet runs failover drills and rolling deployments on Pacemaker clusters with Jetty.",
                 "jettyfleet"};
   Settings& settings_;
   const Console& console_;
-  std::function<ExitCode()> run_;
-
-  std::vector<std::string> words_;
-  std::string cluster_;
-  std::string selector_;
-  std::string id_;
-  std::string earlier_id_;
-  std::string since_;
-  std::string until_;
-  std::string why_;
-  std::string file_;
-  std::string state_;
-  bool detach_ = false;
-  absl::Duration wait_;
-  absl::Duration out_for_;
-  bool with_seconds_ = false;
-  bool dry_run_ = false;
-  OtherScenario other_scenario_ = OtherScenario::kNone;
-  v1::DrillSpec spec_;
-  DescriptionArguments described_;
-  ApplyArguments apply_;
-  EventsArguments events_;
-  CheckArguments check_;
-  bool list_checks_ = false;
-  std::string explained_;
+  Command run_;
+  Arguments given_;
+  std::vector<std::string> words_;      // to be completed
   std::vector<const CLI::App*> junit_;  // the commands that can print it
   std::vector<const CLI::App*> html_;   // likewise
-  RouteArguments route_;
-  ArchiveArguments archive_;
-  bool with_configuration_ = false;
-  bool stored_ = false;
-  bool tells_changes_ = false;
-  bool as_plugin_ = false;
-  ConfigurationArguments configuration_;
-  v1::DrillSpec rollout_;
-  v1::FleetSpec fleet_;  // where it goes through many clusters
-  std::string host_;
-  PkiArguments pki_;
-  ScheduleArguments schedule_;
-  v1::StandbyReport standby_;
 };
 
 }  // namespace

@@ -15,6 +15,10 @@ struct Environment {
   std::string coordinator;  // $JETTYFLEET_COORDINATOR, may be empty
 };
 
+// The first argument that is not UTF-8, in one line with what to do; empty: there is none. A coordinator can read no
+// request that holds such text. Names of files may be any bytes.
+std::string NotUtf8(const std::vector<std::string>& arguments);
+
 // `arguments` without the program's name. Returns the exit code (client/console.h).
 int RunClient(const std::vector<std::string>& arguments, const Environment& environment, const Console& console);
 

@@ -7,11 +7,9 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "client/command/commands.h"
 
 namespace jettyfleet {
-
-// What only the coordinator knows.
-enum class Asked { kNothing, kClusters, kNodes, kOperations, kArchives };
 
 struct Completion {
   std::vector<std::string> words;

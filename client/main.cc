@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "client/argument_text.h"
 #include "client/cli.h"
 #include "client/console.h"
 #include "common/grpc_start.h"

@@ -5,75 +5,48 @@
 #include <CLI/App.hpp>
 #include <functional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/time/time.h"
 #include "client/command/commands.h"
-#include "client/command/pki_commands.h"
-#include "client/console.h"
-#include "client/coordinators.h"
-#include "client/session.h"
 #include "proto/operation.pb.h"
 #include "proto/wave.pb.h"
 
 namespace jettyfleet {
 
-// The options of `jettyfleet drill start`.
-
 // An option such as "10s" or "500ms".
-void AddDurationOption(CLI::App& app, const char* name, const char* what, std::function<void(absl::Duration)> set);
+CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
+                               std::function<void(absl::Duration)> set);
 
-// Gives what `add` adds a heading of its own in help texts.
-void AddGroup(CLI::App& app, const char* heading, const std::function<void()>& add);
+// The words that an option takes, in the order of its help, and what each stands for.
+template <typename Value>
+using Choices = std::vector<std::pair<std::string, Value>>;
 
-// What --scenario names that is no scenario of a node; the spec's then stays unset.
-enum class OtherScenario { kNone, kAll, kCoordinator };
+// An option that takes one of these words.
+template <typename Value, typename Set>
+CLI::Option* AddChoiceOption(CLI::App& app, const char* name, const char* what, const Choices<Value>& choices,
+                             Set set) {
+  const auto take = [choices, set](const std::string& text) {
+    for (const auto& [word, value] : choices) {
+      if (word == text) set(value);
+    }
+  };
+  return app.add_option_function<std::string>(name, take, what)->check(CLI::IsMember(choices));
+}
 
-// All but the cluster, the reason and --detach. What is not given stays unset: the coordinator knows the defaults that
-// the help text names. `spec` and `other` are borrowed and outlive `start`.
-void AddDrillOptions(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other);
+// Below, `arguments` are borrowed and outlive the command. What is not given stays unset in a spec: the coordinator
+// knows the defaults that the help text names.
 
-// Those that do not say what each node goes through: which nodes, times and budgets.
-void AddVisitOptions(CLI::App& start, v1::DrillSpec* spec);
+// Of `drill start`: all but the clusters, the reason, and how it is started and followed.
+void AddDrillOptions(CLI::App& start, Arguments* arguments);
 
-// The options of `jettyfleet rollout plan` and `start`.
+// The same of `rollout plan` and `start`.
+void AddRolloutOptions(CLI::App& command, Arguments* arguments);
 
-// What is rolled out and how, and the visits' own options; not the cluster and the reason. `spec` is borrowed, outlives
-// `command`, and is a rollout's from now on.
-void AddRolloutOptions(CLI::App& command, v1::DrillSpec* spec);
-
-// The options of drills and rollouts that go through many clusters.
-
-// `spec` is borrowed and outlives `command`.
-void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec);
-// The same for what only a rollout has.
-void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec);
-
-// One of these options was given.
-bool AsksForWaves(const v1::FleetSpec& spec);
-
-// The commands and options of `jettyfleet schedule`.
-
-// `on_chosen` takes each command and what it runs. `arguments` are borrowed and outlive `schedule`.
-void AddScheduleOptions(CLI::App* schedule, ScheduleArguments* arguments,
-                        const std::function<void(CLI::App*, std::function<ExitCode(Session&)>)>& on_chosen);
-
-// The commands and options of `jettyfleet pki`.
-
-// What the options fill.
-struct PkiArguments {
-  std::string fleet;
-  int authority_days = kAuthorityDays;
-  IssueArguments issue;
-  std::string file;
-  std::string serial;
-  HostsArguments hosts;
-  RenewalArguments renew;
-};
-
-// `on_chosen` takes each command and what it runs. `arguments`, `settings` and `console` are borrowed and outlive
-// `pki`.
-void AddPkiOptions(CLI::App* pki, PkiArguments* arguments, const Settings& settings, const Console& console,
-                   const std::function<void(CLI::App*, std::function<ExitCode()>)>& on_chosen);
+// The commands of `jettyfleet pki`, each of which `add` makes.
+void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* what, CommandFunction run)>& add,
+                    Arguments* arguments);
 
 }  // namespace jettyfleet
 

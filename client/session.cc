@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "client/console.h"
 #include "client/coordinators.h"
+#include "common/json.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
 #include "common/tls/credentials.h"
@@ -94,10 +95,12 @@ void PrintError(const Console& console, absl::string_view line) {
   console.err << "jettyfleet: " << Harmless(line) << std::endl;
 }
 
-ExitCode FailUsage(const Console& console, absl::string_view line) {
+ExitCode FailWith(const Console& console, absl::string_view line, ExitCode code) {
   PrintError(console, line);
-  return kExitUsage;
+  return code;
 }
+
+ExitCode FailUsage(const Console& console, absl::string_view line) { return FailWith(console, line, kExitUsage); }
 
 Session::Session(const Settings& settings, const Console& console) : settings_(settings), console_(console) {}
 
@@ -131,8 +134,16 @@ ExitCode Session::Dial(const std::shared_ptr<grpc::ChannelCredentials>& credenti
   auto channel = DialCoordinator(settings_.coordinator, credentials, Arguments());
   if (!channel.ok()) return FailUsage(console_, absl::StrCat("--coordinator: ", channel.status().message()));
   channel_ = *std::move(channel);
-  stub_ = v1::FleetService::NewStub(channel_);
   return kExitYes;
+}
+
+ExitCode Session::Print(const google::protobuf::Message& response, const std::string& text) const {
+  console_.out << (json() ? ToJson(response) : text) << std::flush;
+  return kExitYes;
+}
+
+ExitCode Session::PrintLine(const google::protobuf::Message& response, const std::string& line) const {
+  return Print(response, Harmless(line) + "\n");
 }
 
 std::unique_ptr<grpc::ClientContext> Session::Context(absl::Duration usual) const {
@@ -149,14 +160,13 @@ bool Session::PauseBeforeRetry(InterruptWatch& interrupts, absl::Duration pause)
 }
 
 ExitCode Session::Fail(const grpc::Status& status) const {
-  PrintError(console_, Explain(status, settings_));
-  return ExitCodeOf(status);
+  return FailWith(console_, Explain(status, settings_), ExitCodeOf(status));
 }
 
 ExitCode Session::FailMutation(const grpc::Status& status, absl::string_view look) const {
   const absl::string_view hint = MayHaveBeenDone(status) ? "; the outcome is unknown, check it with: " : "";
-  PrintError(console_, absl::StrCat(Explain(status, settings_), hint, hint.empty() ? "" : look));
-  return ExitCodeOf(status);
+  return FailWith(console_, absl::StrCat(Explain(status, settings_), hint, hint.empty() ? "" : look),
+                  ExitCodeOf(status));
 }
 
 ExitCode ExitCodeOf(const grpc::Status& status) {

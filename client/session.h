@@ -2,13 +2,13 @@
 #ifndef JETTYFLEET_CLIENT_SESSION_H_
 #define JETTYFLEET_CLIENT_SESSION_H_
 
+#include <google/protobuf/message.h>
 #include <grpcpp/channel.h>
 #include <grpcpp/client_context.h>
 #include <grpcpp/security/credentials.h>
 #include <grpcpp/support/status.h>
 
 #include <memory>
-#include <ostream>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -16,7 +16,6 @@
 #include "client/console.h"
 #include "client/coordinators.h"
 #include "client/interrupt.h"
-#include "common/json.h"
 #include "proto/fleet_service.grpc.pb.h"
 
 namespace jettyfleet {
@@ -24,8 +23,20 @@ namespace jettyfleet {
 // How long an ordinary answer may take.
 constexpr absl::Duration kUsual = absl::Seconds(10);
 
+using FleetStub = v1::FleetService::Stub;
+using WaveStub = v1::WaveService::Stub;
+
+// A call of one of the coordinator's services, such as &FleetStub::GetStatus.
+template <typename Stub, typename Request, typename Response>
+using Rpc = grpc::Status (Stub::*)(grpc::ClientContext*, const Request&, Response*);
+// A call that is answered by a stream.
+template <typename Stub, typename Request, typename Response>
+using StreamRpc = std::unique_ptr<grpc::ClientReader<Response>> (Stub::*)(grpc::ClientContext*, const Request&);
+
 // "jettyfleet: LINE", as one line.
 void PrintError(const Console& console, absl::string_view line);
+// The same, and returns `code`.
+ExitCode FailWith(const Console& console, absl::string_view line, ExitCode code);
 // The same of what somebody typed, or of a file on this host, and the exit code for that.
 ExitCode FailUsage(const Console& console, absl::string_view line);
 
@@ -38,17 +49,65 @@ class Session {
   // Reads the certificates. Prints the error and returns its exit code; kExitYes when calls can be made.
   ExitCode Open();
 
-  v1::FleetService::StubInterface& stub() { return *stub_; }
-  // For stubs of other services.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
   const Console& console() const { return console_; }
+  const Settings& settings() const { return settings_; }
   Output output() const { return settings_.output; }
   bool json() const { return settings_.output == Output::kJson; }
 
-  // An answer: as JSON where that is asked for, or else as `render` has it for a terminal.
+  // Prints an answer: as JSON where that is asked for, or else `text`. Returns kExitYes.
+  ExitCode Print(const google::protobuf::Message& response, const std::string& text) const;
+  // The same with one line, which is made harmless.
+  ExitCode PrintLine(const google::protobuf::Message& response, const std::string& line) const;
+  // The same with what `render` makes of it for a terminal.
   template <typename Response>
-  void Print(const Response& response, std::string (*render)(const Response& response, bool colour)) const {
-    console_.out << (json() ? ToJson(response) : render(response, console_.colour)) << std::flush;
+  ExitCode Print(const Response& response, std::string (*render)(const Response& response, bool colour)) const {
+    return Print(response, json() ? "" : render(response, console_.colour));
+  }
+
+  // Makes one call, and prints nothing. `usual` is Context's, here and below.
+  template <typename Stub, typename Request, typename Response>
+  grpc::Status Call(Rpc<Stub, Request, Response> rpc, const Request& request, Response* response,
+                    absl::Duration usual = kUsual) const {
+    return (Stub(channel_).*rpc)(Context(usual).get(), request, response);
+  }
+
+  // Makes a call that only looks. The exit code is that of `then(response)`, or of Fail.
+  template <typename Stub, typename Request, typename Response, typename Then>
+  ExitCode Ask(Rpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, Then then) const {
+    Response response;
+    const grpc::Status status = Call(rpc, request, &response, usual);
+    return status.ok() ? then(response) : Fail(status);
+  }
+
+  // Asks, and prints the answer.
+  template <typename Stub, typename Request, typename Response>
+  ExitCode Show(Rpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual,
+                std::string (*render)(const Response& response, bool colour)) const {
+    return Ask(rpc, request, usual, [&](const Response& response) { return Print(response, render); });
+  }
+
+  // Makes a call that changes something. The exit code is that of `then(response)`, or of FailMutation.
+  template <typename Stub, typename Request, typename Response, typename Then>
+  ExitCode Change(Rpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual,
+                  absl::string_view look, Then then) const {
+    Response response;
+    const grpc::Status status = Call(rpc, request, &response, usual);
+    return status.ok() ? then(response) : FailMutation(status, look);
+  }
+
+  // Gives each message of a stream to `take`, until the stream ends or one of `interrupts` comes.
+  template <typename Stub, typename Request, typename Response, typename Take>
+  grpc::Status Read(StreamRpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, Take take,
+                    InterruptWatch* interrupts = nullptr) const {
+    Stub stub(channel_);
+    const auto context = Context(usual);
+    if (interrupts != nullptr) interrupts->OnInterrupt([&context] { context->TryCancel(); });
+    const auto stream = (stub.*rpc)(context.get(), request);
+    for (Response response; stream->Read(&response);) take(response);
+    const grpc::Status status = stream->Finish();
+    if (interrupts != nullptr) interrupts->OnInterrupt(nullptr);
+    return status;
   }
 
   // For one call. The operator's --timeout, where there is one, comes before `usual`; absl::InfiniteDuration() for
@@ -72,7 +131,6 @@ class Session {
   const Settings settings_;
   const Console& console_;
   std::shared_ptr<grpc::Channel> channel_;
-  std::unique_ptr<v1::FleetService::StubInterface> stub_;
 };
 
 }  // namespace jettyfleet

@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
-#include "client/command/pki_commands.h"
 #include "client/coordinators.h"
 #include "client/session.h"
 #include "common/identity.h"
@@ -34,8 +33,9 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelOfAuthority(const std::str
 }
 
 // Tells the coordinator the authority's whole list, and who is no longer on it.
-ExitCode Tell(const Settings& settings, const Console& console, const std::string& directory,
-              const std::vector<std::string>& allowed) {
+ExitCode Tell(const Session& session, const std::string& directory, const std::vector<std::string>& allowed) {
+  const Settings& settings = session.settings();
+  const Console& console = session.console();
   const std::string path = directory + "/denied";
   const absl::StatusOr<Serials> denied = ReadDenyList(path);
   if (!denied.ok()) return FailUsage(console, denied.status().message());
@@ -45,7 +45,6 @@ ExitCode Tell(const Settings& settings, const Console& console, const std::strin
 
   const auto channel = ChannelOfAuthority(directory, settings.coordinator);
   if (!channel.ok()) return FailUsage(console, channel.status().message());
-  const Session session(settings, console);
   const auto context = session.Context(kUsual);
   v1::DenyCertificatesResponse response;
   const grpc::Status told = v1::AccessService::NewStub(*channel)->DenyCertificates(context.get(), request, &response);
@@ -94,41 +93,36 @@ std::string RenderAccess(const v1::TestAccessResponse& response, bool colour) {
 
 }  // namespace
 
-ExitCode RunAccessTest(Session& session, const std::string& name) {
-  v1::TestAccessRequest request;
-  request.set_name(name);
-  v1::TestAccessResponse response;
-  const auto context = session.Context(kUsual);
-  const grpc::Status status =
-      v1::AccessService::NewStub(session.channel())->TestAccess(context.get(), request, &response);
-  if (!status.ok()) return session.Fail(status);
-  session.Print(response, RenderAccess);
-  return kExitYes;
+ExitCode RunAccessTest(Session& session, const Arguments& arguments) {
+  return session.Show(&v1::AccessService::Stub::TestAccess, RequestOf<v1::TestAccessRequest>(arguments), kUsual,
+                      RenderAccess);
 }
 
-ExitCode RunDeny(const Settings& settings, const Console& console, const AccessArguments& arguments) {
+ExitCode RunDeny(Session& session, const Arguments& arguments) {
+  const PkiArguments& pki = arguments.pki;
   const absl::Time now = absl::Now();
   if (!arguments.name.empty()) {
-    const absl::StatusOr<std::vector<IssuedCertificate>> denied = DenyName(arguments.directory, arguments.name, now);
-    if (!denied.ok()) return FailUsage(console, denied.status().message());
-    PrintAll(console, *denied);
-  } else if (!arguments.serial.empty()) {
-    const absl::Status denied = DenySerial(arguments.directory, arguments.serial, now);
-    if (!denied.ok()) return FailUsage(console, denied.message());
+    const absl::StatusOr<std::vector<IssuedCertificate>> denied = DenyName(pki.directory, arguments.name, now);
+    if (!denied.ok()) return FailUsage(session.console(), denied.status().message());
+    PrintAll(session.console(), *denied);
+  } else if (!pki.serial.empty()) {
+    const absl::Status denied = DenySerial(pki.directory, pki.serial, now);
+    if (!denied.ok()) return FailUsage(session.console(), denied.message());
   }
-  return Tell(settings, console, arguments.directory, {});
+  return Tell(session, pki.directory, {});
 }
 
-ExitCode RunAllow(const Settings& settings, const Console& console, const AccessArguments& arguments) {
-  std::vector<std::string> allowed = {arguments.serial};
+ExitCode RunAllow(Session& session, const Arguments& arguments) {
+  const PkiArguments& pki = arguments.pki;
+  std::vector<std::string> allowed = {pki.serial};
   if (!arguments.name.empty()) {
-    const absl::StatusOr<std::vector<IssuedCertificate>> found = AllowName(arguments.directory, arguments.name);
-    if (!found.ok()) return FailUsage(console, found.status().message());
-    allowed = PrintAll(console, *found);
-  } else if (const absl::Status taken = AllowSerial(arguments.directory, arguments.serial); !taken.ok()) {
-    return FailUsage(console, taken.message());
+    const absl::StatusOr<std::vector<IssuedCertificate>> found = AllowName(pki.directory, arguments.name);
+    if (!found.ok()) return FailUsage(session.console(), found.status().message());
+    allowed = PrintAll(session.console(), *found);
+  } else if (const absl::Status taken = AllowSerial(pki.directory, pki.serial); !taken.ok()) {
+    return FailUsage(session.console(), taken.message());
   }
-  return Tell(settings, console, arguments.directory, allowed);
+  return Tell(session, pki.directory, allowed);
 }
 
 }  // namespace jettyfleet

@@ -95,10 +95,6 @@ absl::Status Add(const std::filesystem::path& root, const std::filesystem::path&
   return absl::OkStatus();
 }
 
-}  // namespace
-
-namespace {
-
 // A folder's files as one content, in memory.
 absl::StatusOr<LocalArchive> OpenLocalFolder(const std::string& path) {
   const absl::StatusOr<PackedFolder> packed = PackFolder(path);
@@ -106,11 +102,8 @@ absl::StatusOr<LocalArchive> OpenLocalFolder(const std::string& path) {
   const std::string content = SerializeConfiguration(packed->set);
   if (absl::Status fits = ParseConfiguration(content).status(); !fits.ok()) return fits;
   LocalArchive archive{.path = path, .file = UniqueFd(memfd_create("configuration", MFD_CLOEXEC))};
-  std::size_t written = 0;
-  while (archive.file.ok() && written < content.size()) {
-    const ssize_t now = write(archive.file.get(), content.data() + written, content.size() - written);
-    if (now <= 0) return Unreadable(path, errno);
-    written += static_cast<std::size_t>(now);
+  if (const int error = archive.file.ok() ? WriteAndSync(archive.file.get(), content) : 0; error != 0) {
+    return Unreadable(path, error);
   }
   const absl::StatusOr<Sha256> hash = HashDescriptor(archive.file.get(), path, content.size());
   if (!hash.ok()) return hash.status();
@@ -140,12 +133,6 @@ absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path) {
   return archive;
 }
 
-ArchiveUpload::ArchiveUpload(Session& session, const LocalArchive& archive, std::function<void(int)> pause)
-    : session_(session),
-      archive_(archive),
-      pause_(std::move(pause)),
-      stub_(v1::ArchiveService::NewStub(session.channel())) {}
-
 grpc::Status ArchiveUpload::Push(v1::PushHeader header, v1::PushArchiveResponse* response) {
   header.set_sha256(archive_.sha256);
   header.set_size(archive_.size);
@@ -173,13 +160,14 @@ grpc::Status ArchiveUpload::Attempt(const v1::PushHeader& header, v1::PushArchiv
   question.set_sha256(header.sha256());
   question.set_size(header.size());
   v1::PreparePushResponse there;
-  const auto asking = session_.Context(kUsualQuestion);
-  if (grpc::Status asked = stub_->PreparePush(asking.get(), question, &there); !asked.ok()) return asked;
+  const grpc::Status asked = session_.Call(&v1::ArchiveService::Stub::PreparePush, question, &there, kUsualQuestion);
+  if (!asked.ok()) return asked;
   absl::StatusOr<uint64_t> offset = OffsetAfter(there);
   if (!offset.ok()) return LocalProblem(offset.status());
 
   const auto context = session_.Context(kUsualPush);
-  const auto stream = stub_->PushArchive(context.get(), response);
+  v1::ArchiveService::Stub stub(session_.channel());
+  const auto stream = stub.PushArchive(context.get(), response);
   v1::PushChunk chunk;
   *chunk.mutable_header() = header;
   chunk.mutable_header()->set_offset(*offset);

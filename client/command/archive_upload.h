@@ -4,8 +4,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -35,7 +35,8 @@ absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path);
 class ArchiveUpload {
  public:
   // All outlive it. `pause` waits before the attempt of that number, from 2 on.
-  ArchiveUpload(Session& session, const LocalArchive& archive, std::function<void(int)> pause);
+  ArchiveUpload(Session& session, const LocalArchive& archive, std::function<void(int)> pause)
+      : session_(session), archive_(archive), pause_(std::move(pause)) {}
 
   // Asks what is there, and sends the rest; after a break, again. `header` has names and reason.
   grpc::Status Push(v1::PushHeader header, v1::PushArchiveResponse* response);
@@ -48,7 +49,6 @@ class ArchiveUpload {
   Session& session_;
   const LocalArchive& archive_;
   const std::function<void(int)> pause_;
-  const std::unique_ptr<v1::ArchiveService::Stub> stub_;
 };
 
 // A configuration as a folder on the operator's own host.

@@ -1,12 +1,10 @@
-#include "client/command/commands.h"
-
-#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "client/command/commands.h"
 #include "client/interrupt.h"
 #include "common/json.h"
 #include "common/render/fleet_views.h"
@@ -18,19 +16,16 @@ namespace {
 // The coordinator's own limits are shorter; one check may wait for the end of another.
 constexpr absl::Duration kOfCheck = absl::Minutes(2);
 constexpr absl::Duration kOfRehash = absl::Minutes(12);
+constexpr absl::Duration kCheckAgainAfter = absl::Seconds(1);
 
-using Stub = std::unique_ptr<v1::CheckService::Stub>;
-
-grpc::Status Ask(Session& session, const Stub& stub, const CheckArguments& arguments, InterruptWatch* interrupts,
-                 v1::CheckReport* report) {
-  v1::CheckRequest request;
-  request.set_cluster(arguments.cluster);
-  request.set_rehash(arguments.rehash);
-  request.set_diff(arguments.diff);
-  const auto context = session.Context(arguments.rehash ? kOfRehash : kOfCheck);
+grpc::Status AskForCheck(Session& session, const Arguments& arguments, InterruptWatch* interrupts,
+                         v1::CheckReport* report) {
+  auto request = RequestOf<v1::CheckRequest>(arguments);
+  request.set_rehash(arguments.check.rehash);
+  request.set_diff(arguments.check.diff);
+  const auto context = session.Context(arguments.check.rehash ? kOfRehash : kOfCheck);
   if (interrupts != nullptr) interrupts->OnInterrupt([&context] { context->TryCancel(); });
-  report->Clear();
-  const grpc::Status status = stub->Check(context.get(), request, report);
+  const grpc::Status status = v1::CheckService::Stub(session.channel()).Check(context.get(), request, report);
   if (interrupts != nullptr) interrupts->OnInterrupt(nullptr);
   return status;
 }
@@ -70,72 +65,61 @@ bool MayComeBack(const grpc::Status& status) {
          status.error_code() == grpc::RESOURCE_EXHAUSTED;
 }
 
-ExitCode Watch(Session& session, const Stub& stub, const CheckArguments& arguments) {
+ExitCode WatchChecks(Session& session, const Arguments& arguments) {
   InterruptWatch interrupts;
   std::optional<v1::CheckReport> last;
   bool told = false;
   const auto leave = [&last] { return last.has_value() ? ExitCodeOf(last->passed()) : kExitNo; };
   for (;;) {
     v1::CheckReport report;
-    const grpc::Status status = Ask(session, stub, arguments, &interrupts, &report);
+    const grpc::Status status = AskForCheck(session, arguments, &interrupts, &report);
     if (interrupts.interrupted()) return leave();
     if (!status.ok()) {
       if (!last.has_value() || !MayComeBack(status)) return session.Fail(status);
       if (!told) PrintError(session.console(), "the coordinator does not answer; retrying");
       told = true;
-      if (interrupts.Sleep(arguments.retry_after)) return leave();
+      if (interrupts.Sleep(kCheckAgainAfter)) return leave();
       continue;
     }
     told = false;
-    if (!Narrow(session.console(), arguments.only, &report)) return kExitUsage;
+    if (!Narrow(session.console(), arguments.check.only, &report)) return kExitUsage;
     if (!last.has_value()) {
-      PrintReport(session, arguments, report);
+      PrintReport(session, arguments.check, report);
     } else if (const std::string changes = RenderCheckChanges(*last, report, session.console().colour);
                !changes.empty()) {
       session.console().out << (session.json() ? ToJsonLine(report) : changes) << std::flush;
     }
     last = std::move(report);
-    if (interrupts.Sleep(arguments.interval)) return leave();
+    if (interrupts.Sleep(arguments.check.interval)) return leave();
   }
 }
 
-grpc::Status List(Session& session, v1::ListChecksResponse* checks) {
-  const Stub stub = v1::CheckService::NewStub(session.channel());
-  const auto context = session.Context(kUsual);
-  return stub->ListChecks(context.get(), {}, checks);
+// Prints what there is to be checked, or one of the checks in full. The coordinator knows them.
+ExitCode ListChecks(Session& session, const std::string& explained) {
+  return session.Ask(&v1::CheckService::Stub::ListChecks, {}, kUsual, [&](const v1::ListChecksResponse& checks) {
+    if (explained.empty()) return session.Print(checks, RenderCheckList);
+    for (const v1::CheckText& check : checks.checks()) {
+      if (check.id() == explained) return session.Print(check, RenderCheckText(check));
+    }
+    return FailUsage(session.console(), absl::StrCat("unknown check ", explained, "; see jettyfleet check --list"));
+  });
 }
 
 }  // namespace
 
-ExitCode RunCheck(Session& session, const CheckArguments& arguments) {
-  const Stub stub = v1::CheckService::NewStub(session.channel());
-  if (arguments.watch) return Watch(session, stub, arguments);
-  v1::CheckReport report;
-  const grpc::Status status = Ask(session, stub, arguments, nullptr, &report);
-  if (!status.ok()) return session.Fail(status);
-  if (!Narrow(session.console(), arguments.only, &report)) return kExitUsage;
-  PrintReport(session, arguments, report);
-  return ExitCodeOf(report.passed());
-}
-
-ExitCode RunCheckList(Session& session) {
-  v1::ListChecksResponse checks;
-  const grpc::Status status = List(session, &checks);
-  if (!status.ok()) return session.Fail(status);
-  session.Print(checks, RenderCheckList);
-  return kExitYes;
-}
-
-ExitCode RunCheckExplain(Session& session, const std::string& id) {
-  v1::ListChecksResponse checks;
-  const grpc::Status status = List(session, &checks);
-  if (!status.ok()) return session.Fail(status);
-  for (const v1::CheckText& check : checks.checks()) {
-    if (check.id() != id) continue;
-    session.console().out << (session.json() ? ToJson(check) : RenderCheckText(check)) << std::flush;
-    return kExitYes;
+ExitCode RunCheck(Session& session, const Arguments& arguments) {
+  const bool looks = !arguments.check.list && arguments.check.explain.empty();
+  if (session.output() == Output::kJunit && (!looks || arguments.check.watch)) {
+    return FailUsage(session.console(), "-o junit is not supported with --watch, --list and --explain; use -o json");
   }
-  return FailUsage(session.console(), absl::StrCat("unknown check ", id, "; see jettyfleet check --list"));
+  if (!looks) return ListChecks(session, arguments.check.explain);
+  if (arguments.check.watch) return WatchChecks(session, arguments);
+  v1::CheckReport report;
+  const grpc::Status status = AskForCheck(session, arguments, nullptr, &report);
+  if (!status.ok()) return session.Fail(status);
+  if (!Narrow(session.console(), arguments.check.only, &report)) return kExitUsage;
+  PrintReport(session, arguments.check, report);
+  return ExitCodeOf(report.passed());
 }
 
 }  // namespace jettyfleet

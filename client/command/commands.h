@@ -1,4 +1,4 @@
-// The other commands that ask a coordinator, one function each. ExitCode says what each answer means.
+// The commands, one function each, and what a command line says to them. ExitCode says what each answer means.
 #ifndef JETTYFLEET_CLIENT_COMMAND_COMMANDS_H_
 #define JETTYFLEET_CLIENT_COMMAND_COMMANDS_H_
 
@@ -7,235 +7,299 @@
 #include <string>
 #include <vector>
 
-#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/console.h"
 #include "client/session.h"
-#include "proto/page.pb.h"
+#include "common/pki/directory.h"
+#include "common/random.h"
+#include "proto/fleet.pb.h"
+#include "proto/operation.pb.h"
+#include "proto/route.pb.h"
 #include "proto/standby.pb.h"
+#include "proto/wave.pb.h"
 
 namespace jettyfleet {
 
-// Commands that ask once and print the answer: status, discover, verify.
-
-// Yes only when every cluster (or the named one) is healthy, and there is one.
-ExitCode RunStatus(Session& session, const std::string& cluster);
-// One line, and the exit code of a plugin for Icinga or Nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.
-int RunStatusPlugin(Session& session, const std::string& cluster);
-// All of them at a glance, or those with such labels; yes however they are.
-ExitCode RunClusters(Session& session, const std::string& selector);
-ExitCode RunDiscover(Session& session, const std::string& cluster);
-// Yes only when everything is as described.
-ExitCode RunVerify(Session& session, const std::string& cluster);
-
-// `jettyfleet check`.
-
 struct CheckArguments {
-  std::string cluster;  // empty: the only one
   bool rehash = false;
   bool diff = false;
   bool all = false;
   std::string only;  // an area or an id; empty: everything
   bool watch = false;
   absl::Duration interval = absl::Seconds(10);
-  absl::Duration retry_after = absl::Seconds(1);
+  bool list = false;
+  std::string explain;
 };
 
-// Yes: everything that counts passed; where `only` is given, everything of it.
-//
-// With `watch` until Ctrl-C: the whole once, then what changes. A connection that is lost is made again; a coordinator
-// that cannot be reached at first is an error. The exit code is then that of the last report.
-ExitCode RunCheck(Session& session, const CheckArguments& arguments);
-
-// What there is to be checked, and one of them in full. The coordinator knows them.
-ExitCode RunCheckList(Session& session);
-ExitCode RunCheckExplain(Session& session, const std::string& id);
-
-// `jettyfleet node ...`.
-
-// Has the node leave its cluster, drained, and returns once it may be switched off. `time`: how long it is expected to
-// be out; nobody gives it back then but a person. `wait`: for other operations.
-ExitCode RunNodeOut(Session& session, const std::string& cluster, const std::string& node, absl::Duration time,
-                    const std::string& why, absl::Duration wait);
-// Yes once the node serves again and the cluster is as described.
-ExitCode RunNodeBack(Session& session, const std::string& cluster, const std::string& node, const std::string& why);
-
-// `jettyfleet access test`.
-
-// `name`: of a certificate; empty: the caller's own.
-ExitCode RunAccessTest(Session& session, const std::string& name);
-
-// `jettyfleet events`.
-
 struct EventsArguments {
-  std::string cluster;
   uint64_t after = 0;
   bool follow = false;
   absl::Duration since;  // zero: of all times
   uint32_t last = 0;     // 0: as many as there are, or the usual number on a terminal
   bool details = false;
-  absl::Duration retry_after = absl::Seconds(1);
 };
-
-// With `follow`, a connection that is lost is made again and goes on after the last event that was printed, until
-// Ctrl-C. A coordinator that cannot be reached at first is an error.
-ExitCode RunEvents(Session& session, const EventsArguments& arguments);
-
-// Commands about a cluster's description: plan, apply, describe.
-
-struct DescriptionArguments {
-  std::string file;     // "-" is standard input
-  bool stored = false;  // instead of a file: the one that the coordinator has
-  std::string cluster;  // of that; empty: the only one
-};
-
-struct ApplyArguments {
-  DescriptionArguments description;
-  std::string why;
-  bool allow_disruption = false;
-};
-
-// Plan and apply read `file` and check it here; usage errors name file, line and key.
-
-// Yes: nothing is to be changed. No: something is, and it is shown. Refused: apply would not do it.
-// `tells_changes`: kExitChanges where there is something to do.
-ExitCode RunPlan(Session& session, const DescriptionArguments& which, bool tells_changes);
-// Shows each step, until every instance is ready.
-ExitCode RunApply(Session& session, const ApplyArguments& arguments);
-
-// Prints a description of what the cluster has, made by hand or not, whose plan is empty.
-// `stored`: the description that the coordinator has, instead of one made from the cluster.
-ExitCode RunDescribe(Session& session, const std::string& cluster, bool stored);
-
-// Commands that give back what is in force: restore, takeover.
-
-// Yes only when everything of ours that was in force has been undone. `take_over`: another coordinator's lock, too.
-ExitCode RunRestore(Session& session, const std::string& cluster, const std::string& why, bool take_over);
-
-// Commands about the load balancers: route show, render, drain, restore, apply, shift.
 
 struct RouteArguments {
-  std::string cluster;  // empty: the only one
-  std::string node;
-  std::string why;
-  std::optional<absl::Duration> lease;
-  std::optional<absl::Duration> deadline;
-  std::optional<absl::Duration> least;
-  std::optional<absl::Duration> idle;
   bool take_over = false;
+  v1::RouteDrainRequest drain;  // its times only
   // For shift.
-  std::vector<std::string> nodes;
   std::vector<uint32_t> steps;
   std::optional<absl::Duration> hold;
   uint32_t budget_failures = 0;
 };
 
-// Yes: the cluster, the nodes and every load balancer agree.
-ExitCode RunRouteShow(Session& session, const std::string& cluster);
-// Needs no coordinator. `host` empty: the one configuration that all load balancers share.
-ExitCode RunRouteRender(const Console& console, const std::string& file, const std::string& host);
-
-// These show each step. Refused: a gate said no, or something else is under way.
-ExitCode RunRouteApply(Session& session, const RouteArguments& arguments);
-ExitCode RunRouteDrain(Session& session, const RouteArguments& arguments);
-ExitCode RunRouteRestore(Session& session, const RouteArguments& arguments);
-ExitCode RunRouteShift(Session& session, const RouteArguments& arguments);
-
-// `jettyfleet schedule ...` and `notify test`.
-
-struct ScheduleArguments {
-  std::string cluster;
-  std::string schedule;
-  std::string why;
-  std::string until;
+struct PkiArguments {
+  std::string directory;  // the authority's
+  std::string fleet;
+  std::string role;
+  std::string serial;
+  int authority_days = kAuthorityDays;
+  int days = kCertificateDays;
+  int within_days = 30;
+  std::vector<std::string> dns_names;  // none: a renewal keeps those that the coordinator had
+  std::vector<std::string> load_balancers;
+  std::string haproxy_socket = "/run/haproxy/admin.sock";
 };
 
-// "2027-01-07", "2027-01-07 08:00" as clocks in `zone` have it, or "36h" from `now`. InvalidArgument: it is none.
-absl::StatusOr<absl::Time> ParseUntil(const std::string& text, absl::Time now, absl::TimeZone zone);
+// What --scenario names that is no scenario of a node; the spec's then stays unset.
+enum class OtherScenario { kNone, kAll, kCoordinator };
 
-ExitCode RunScheduleList(Session& session, const std::string& cluster);
-ExitCode RunScheduleHistory(Session& session, const ScheduleArguments& arguments);
-ExitCode RunSchedulePause(Session& session, const ScheduleArguments& arguments);
-// No where nothing was paused or at rest.
-ExitCode RunScheduleResume(Session& session, const ScheduleArguments& arguments);
-ExitCode RunScheduleNow(Session& session, const ScheduleArguments& arguments);
-// No where somebody could not be told.
-ExitCode RunNotifyTest(Session& session);
+// What was typed, by the names of the options; their help texts explain them. A command reads those that it has.
+struct Arguments {
+  std::string cluster;  // empty: the only one, or all
+  std::string selector;
+  std::string resource;
+  std::string node;
+  std::vector<std::string> nodes;
+  std::string host;
+  std::string schedule;
+  std::string id;  // empty: the operation that runs, else the newest
+  std::string earlier_id;
+  std::string name;  // of an archive, or in a certificate
+  std::string version;
+  std::string why;
+  std::string file;
+  std::string out;
+  std::string state;
+  std::string since;
+  std::string until;
+  absl::Duration wait;  // for other operations on the cluster, at most
+  absl::Duration out_for;
+  bool detach = false;
+  bool dry_run = false;
+  bool with_seconds = false;
+  bool as_plugin = false;
+  bool stored = false;  // the description that the coordinator has
+  bool with_configuration = false;
+  bool tells_changes = false;
+  bool allow_disruption = false;
+  bool cannot_go_back = false;
+  OtherScenario other_scenario = OtherScenario::kNone;
+  v1::DrillSpec drill;    // without cluster and reason
+  v1::DrillSpec rollout;  // likewise
+  v1::FleetSpec fleet;    // where one of them goes through many clusters
+  v1::StandbyReport standby;
+  CheckArguments check;
+  EventsArguments events;
+  RouteArguments route;
+  PkiArguments pki;
+};
+
+// The session is open, except for commands that need no coordinator.
+using CommandFunction = ExitCode (*)(Session& session, const Arguments& arguments);
+
+// A request with those of the usual fields that its type has. Each has a new request id.
+template <typename Request>
+Request RequestOf(const Arguments& arguments) {
+  Request request;
+  if constexpr (requires { request.request_id(); }) request.set_request_id(RandomUuid());
+  if constexpr (requires { request.cluster(); }) request.set_cluster(arguments.cluster);
+  if constexpr (requires { request.node(); }) request.set_node(arguments.node);
+  if constexpr (requires { request.schedule(); }) request.set_schedule(arguments.schedule);
+  if constexpr (requires { request.operation_id(); }) request.set_operation_id(arguments.id);
+  if constexpr (requires { request.name(); }) request.set_name(arguments.name);
+  if constexpr (requires { request.version(); }) request.set_version(arguments.version);
+  if constexpr (requires { request.why(); }) request.set_why(arguments.why);
+  return request;
+}
+
+// Commands that look.
+
+// Yes only when every cluster (or the named one) is healthy, and there is one. With `as_plugin` one line, and the exit
+// code of a plugin for Icinga or Nagios: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.
+ExitCode RunStatus(Session& session, const Arguments& arguments);
+// All of them at a glance, or those with such labels; yes however they are.
+ExitCode RunClusters(Session& session, const Arguments& arguments);
+ExitCode RunDiscover(Session& session, const Arguments& arguments);
+// Yes only when everything is as described.
+ExitCode RunVerify(Session& session, const Arguments& arguments);
+// Yes: everything that counts passed; where `only` is given, everything of it.
+//
+// With `watch` until Ctrl-C: the whole once, then what changes. A connection that is lost is made again; a coordinator
+// that cannot be reached at first is an error. The exit code is then that of the last report.
+ExitCode RunCheck(Session& session, const Arguments& arguments);
+// With `follow`, a connection that is lost is made again and goes on after the last event that was printed, until
+// Ctrl-C. A coordinator that cannot be reached at first is an error.
+ExitCode RunEvents(Session& session, const Arguments& arguments);
+ExitCode RunEvidenceList(Session& session, const Arguments& arguments);
+ExitCode RunEvidenceShow(Session& session, const Arguments& arguments);
+// `jettyfleet report`. Days as YYYY-MM-DD, in UTC as all times here; `until` is part of it, and empty: today.
+ExitCode RunYear(Session& session, const Arguments& arguments);
+ExitCode RunAccessTest(Session& session, const Arguments& arguments);
+// `jettyfleet ui`: prints an address that signs the operator in to the coordinator's page.
+ExitCode RunPage(Session& session, const Arguments& arguments);
+
+// All clusters that match, with what `summary` leaves of them. An empty selector matches all, though there be none.
+// Otherwise prints why not: kExitUsage where the selector cannot be read or matches nothing.
+ExitCode ChooseClusters(Session& session, const std::string& selector, v1::GetStatusResponse* chosen);
+// The same, printed as JSON while they come, as if one answer had held them all. `all_healthy`: there is one, and every
+// one is healthy.
+ExitCode PrintClustersAsJson(Session& session, const std::string& selector, bool* all_healthy);
+
+// What only the coordinator knows, for the shells' completion.
+enum class Asked { kNothing, kClusters, kNodes, kOperations, kArchives };
+// Asks once; what cannot be had is nothing. Archives are NAME:VERSION.
+std::vector<std::string> KnownWords(Session& session, Asked asked);
+
+// Commands about a cluster's description. They read `file` and check it here; usage errors name file, line and key.
+
+// Yes: nothing is to be changed. No: something is, and it is shown. Refused: apply would not do it.
+// `tells_changes`: kExitChanges where there is something to do.
+ExitCode RunPlan(Session& session, const Arguments& arguments);
+// Shows each step, until every instance is ready.
+ExitCode RunApply(Session& session, const Arguments& arguments);
+// Prints a description of what the cluster has, made by hand or not, whose plan is empty.
+ExitCode RunDescribe(Session& session, const Arguments& arguments);
+// `describe --configuration`: writes what a node has, a folder for each place, as `archive push` takes them.
+ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments);
+// Needs no coordinator. `host` empty: the one configuration that all load balancers share.
+ExitCode RunRouteRender(Session& session, const Arguments& arguments);
+
+// Commands that give back what is in force.
+
+// Of any kind of operation. An empty id: the drill or rollout that runs.
+ExitCode RunAbort(Session& session, const Arguments& arguments);
+// Yes only when everything of ours that was in force has been undone.
+ExitCode RunRestore(Session& session, const Arguments& arguments);
+// The same, and another coordinator's lock, too.
+ExitCode RunRestoreAndUnlock(Session& session, const Arguments& arguments);
+
+// Commands about the load balancers.
+
+// Yes: the cluster, the nodes and every load balancer agree.
+ExitCode RunRouteShow(Session& session, const Arguments& arguments);
+// These show each step. Refused: a gate said no, or something else is under way.
+ExitCode RunRouteApply(Session& session, const Arguments& arguments);
+ExitCode RunRouteDrain(Session& session, const Arguments& arguments);
+ExitCode RunRouteRestore(Session& session, const Arguments& arguments);
+ExitCode RunRouteShift(Session& session, const Arguments& arguments);
+
+// `jettyfleet node ...`.
+
+// Has the node leave its cluster, drained, and returns once it may be switched off. `out_for`: how long it is expected
+// to be out; nobody gives it back then but a person.
+ExitCode RunNodeOut(Session& session, const Arguments& arguments);
+// Yes once the node serves again and the cluster is as described.
+ExitCode RunNodeBack(Session& session, const Arguments& arguments);
 
 // `jettyfleet archive`: the archives that the coordinator keeps.
 
-struct ArchiveArguments {
-  std::string file;  // push
-  std::string name;  // list: empty is all
-  std::string version;
-  std::string why;
-  bool cannot_go_back = false;
-};
-
 // The file is checked and hashed before anything is sent. What the coordinator has of it is not sent again, also after
 // a break; a break is tried again a few times.
-ExitCode RunArchivePush(Session& session, const ArchiveArguments& arguments);
-ExitCode RunArchiveList(Session& session, const ArchiveArguments& arguments);
-ExitCode RunArchiveRemove(Session& session, const ArchiveArguments& arguments);
+ExitCode RunArchivePush(Session& session, const Arguments& arguments);
+ExitCode RunArchiveList(Session& session, const Arguments& arguments);
+ExitCode RunArchiveRemove(Session& session, const Arguments& arguments);
 
-// `jettyfleet backup` and `jettyfleet restore-backup`.
+// `jettyfleet drill ...`. Commands that take an id find by it whether it is of an operation through many clusters
+// (common/operation_name.h).
+
+// Starts it and, unless `detach`, watches it to its end. With `dry_run` shows what it would do; the exit code is then 4
+// where the gate would refuse a node now.
+ExitCode RunDrillStart(Session& session, const Arguments& arguments);
+// Prints what drills there are; needs no coordinator.
+ExitCode RunDrillScenarios(Session& session, const Arguments& arguments);
+ExitCode RunDrillList(Session& session, const Arguments& arguments);
+ExitCode RunDrillShow(Session& session, const Arguments& arguments);
+ExitCode RunDrillWatch(Session& session, const Arguments& arguments);
+// An empty id means no rollout here.
+ExitCode RunDrillAbort(Session& session, const Arguments& arguments);
+// The exit code is that of the drill's result.
+ExitCode RunDrillReport(Session& session, const Arguments& arguments);
+// What has changed from one drill to another. Empty ids: the newest one, and the last of its kind before it.
+ExitCode RunDrillCompare(Session& session, const Arguments& arguments);
+
+// The newest operations of `cluster`, or of all, the oldest of them first; `kind` is "drill", "rollout" or empty for
+// both. Anything but yes: the error has been printed.
+ExitCode ReadOperations(Session& session, const std::string& cluster, const std::string& kind,
+                        v1::ListOperationsResponse* operations);
+
+// `jettyfleet rollout ...`.
+
+// With a selector these two take every cluster whose labels match, side by side. Nothing is begun unless each would be
+// taken.
+ExitCode RunRolloutPlan(Session& session, const Arguments& arguments);
+ExitCode RunRolloutStart(Session& session, const Arguments& arguments);
+ExitCode RunRolloutList(Session& session, const Arguments& arguments);
+ExitCode RunRolloutHistory(Session& session, const Arguments& arguments);
+// Runs a command that takes a rollout's id; where that is empty, with the newest rollout's, whatever has run since.
+ExitCode RunOnRollout(Session& session, Arguments arguments, CommandFunction run);
+// Begins the rollout that takes that one back and, unless `detach`, watches it to its end.
+ExitCode RunRolloutRollback(Session& session, const Arguments& arguments);
+// It rests before its next node, or goes on with it.
+ExitCode RunRolloutPause(Session& session, const Arguments& arguments);
+ExitCode RunRolloutResume(Session& session, const Arguments& arguments);
+
+// Drills and rollouts through many clusters.
+
+// Starts `operation` through all clusters that match, or only shows its waves.
+ExitCode RunFleetStart(Session& session, const Arguments& arguments, const v1::DrillSpec& operation, bool only_plan);
+// Text for the end of a list of operations; empty where there are none, or none can be asked for.
+std::string FleetList(Session& session, bool rollouts);
+
+// `jettyfleet schedule ...` and `notify test`.
+
+ExitCode RunScheduleList(Session& session, const Arguments& arguments);
+ExitCode RunScheduleHistory(Session& session, const Arguments& arguments);
+ExitCode RunSchedulePause(Session& session, const Arguments& arguments);
+// No where nothing was paused or at rest.
+ExitCode RunScheduleResume(Session& session, const Arguments& arguments);
+ExitCode RunScheduleNow(Session& session, const Arguments& arguments);
+// No where somebody could not be told.
+ExitCode RunNotifyTest(Session& session, const Arguments& arguments);
+
+// Commands about the coordinator itself.
 
 // Takes a copy of the coordinator's journal to `file`, mode 0600, which must not be there yet. It gets its name when
 // all of it is on the disk and is what the coordinator has checked; until then it is FILE.partial.
-ExitCode RunBackup(Session& session, const std::string& file);
-
+ExitCode RunBackup(Session& session, const Arguments& arguments);
 // On the coordinator's host, which needs no running coordinator. The work is the coordinator's program's, which knows
 // the journal: `program`, found beside this one. `state_directory` empty: as in the coordinator's settings.
 ExitCode RunRestoreBackup(const Console& console, const std::string& program, const std::string& file,
                           const std::string& state_directory);
-
 // Where the coordinator's program is: in the folder of this one.
 std::string CoordinatorProgram();
-
-// `jettyfleet ui`.
-
-// Where a browser signs in. `coordinator` is HOST:PORT, as the client calls it.
-std::string PageAddressText(const v1::OpenPageResponse& page, const std::string& coordinator);
-
-// Prints an address that signs the operator in to the coordinator's page.
-ExitCode RunPage(Session& session, const std::string& coordinator);
-
-// `jettyfleet report`: what was drilled and patched in a year.
-
-// Days as YYYY-MM-DD, in UTC as all times here; `until` is part of it, and empty: today.
-ExitCode RunYear(Session& session, const std::string& since, const std::string& until);
-
-// Names that the coordinator knows, for the shells' completion.
-
-// Each asks once; what cannot be had is nothing.
-std::vector<std::string> ClusterNames(Session& session);
-std::vector<std::string> NodeNames(Session& session);
-std::vector<std::string> OperationIds(Session& session);
-std::vector<std::string> ArchiveNames(Session& session);  // NAME:VERSION
-
-// `jettyfleet describe --configuration` and `jettyfleet evidence`: what nodes hold and the coordinator passes on.
-
-struct ConfigurationArguments {
-  std::string cluster;
-  std::string resource;
-  std::string node;
-  std::string out;
-};
-
-// Writes what a node has, a folder for each place, as `archive push` takes them.
-ExitCode RunDescribeConfiguration(Session& session, const ConfigurationArguments& arguments);
-
-ExitCode RunEvidenceList(Session& session, const std::string& cluster);
-ExitCode RunEvidenceShow(Session& session, const std::string& id);
-
-// The coordinator's hosts: which one it runs on, moving it to another, and what the others say of themselves.
-
 // `drill start --scenario coordinator`: has another host take over and, unless `detach`, waits until it runs there.
-ExitCode RunTakeover(Session& session, const std::string& why, bool detach);
-
+ExitCode RunTakeover(Session& session, const Arguments& arguments);
 // For jettyfleet-standby alone: tells what the host says of itself, and prints the host from which it is to take over
 // now, if it is to.
-ExitCode RunStandbyReport(Session& session, const v1::StandbyReport& report);
+ExitCode RunStandbyReport(Session& session, const Arguments& arguments);
+
+// `jettyfleet pki ...`: the fleet's certificates. Their sessions are not open.
+
+ExitCode RunPkiInit(Session& session, const Arguments& arguments);
+ExitCode RunPkiIssue(Session& session, const Arguments& arguments);
+// No when the certificate in `file` is not valid now.
+ExitCode RunPkiShow(Session& session, const Arguments& arguments);
+// A host file (common/pki/host_file) for each; nothing is issued where one of them could not be.
+ExitCode RunPkiHosts(Session& session, const Arguments& arguments);
+// What the authority has issued, the newest of everybody last.
+ExitCode RunPkiList(Session& session, const Arguments& arguments);
+// New certificates for everybody whose own ends soon.
+ExitCode RunRenew(Session& session, const Arguments& arguments);
+// Both change the authority's list first, then tell the coordinator all that stands in it, as whoever holds the
+// authority's key. kExitUnreachable: the coordinator has not confirmed it, and goes on as before.
+ExitCode RunDeny(Session& session, const Arguments& arguments);
+ExitCode RunAllow(Session& session, const Arguments& arguments);
 
 }  // namespace jettyfleet
 

@@ -19,13 +19,10 @@ namespace {
 constexpr absl::Duration kUsualReading = absl::Minutes(5);
 
 // The described names of folders; what nobody has named is called as its folder.
-std::map<std::string, std::string> NamesByFolder(Session& session, const ConfigurationArguments& arguments) {
-  v1::GetStatusRequest request;
-  request.set_cluster(arguments.cluster);
+std::map<std::string, std::string> NamesByFolder(Session& session, const Arguments& arguments) {
   v1::GetStatusResponse response;
-  const auto context = session.Context(kUsual);
   std::map<std::string, std::string> names;
-  if (!session.stub().GetStatus(context.get(), request, &response).ok()) return names;
+  if (!session.Call(&FleetStub::GetStatus, RequestOf<v1::GetStatusRequest>(arguments), &response).ok()) return names;
   for (const v1::ClusterStatus& cluster : response.clusters()) {
     for (const v1::ResourceDescription& resource : cluster.description().resources()) {
       if (!arguments.resource.empty() && resource.name() != arguments.resource) continue;
@@ -65,26 +62,21 @@ std::vector<std::string> FilesThatName(const std::string& node, const v1::Config
 
 }  // namespace
 
-ExitCode RunDescribeConfiguration(Session& session, const ConfigurationArguments& arguments) {
+ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments) {
   const Console& console = session.console();
-  v1::ReadConfigurationRequest request;
-  request.set_cluster(arguments.cluster);
+  auto request = RequestOf<v1::ReadConfigurationRequest>(arguments);
   request.set_resource(arguments.resource);
-  request.set_node(arguments.node);
-  const auto context = session.Context(kUsualReading);
-  const auto stream = session.stub().ReadConfiguration(context.get(), request);
-  v1::ReadConfigurationResponse piece;
   std::string node;
   std::string bytes;
-  while (stream->Read(&piece)) {
-    if (!piece.node().empty()) node = piece.node();
-    bytes += piece.data();
-  }
-  if (const grpc::Status status = stream->Finish(); !status.ok()) return session.Fail(status);
+  const grpc::Status status =
+      session.Read(&FleetStub::ReadConfiguration, request, kUsualReading, [&](const auto& piece) {
+        if (!piece.node().empty()) node = piece.node();
+        bytes += piece.data();
+      });
+  if (!status.ok()) return session.Fail(status);
   v1::NodeConfiguration found;
   if (!found.ParseFromString(bytes)) {
-    PrintError(console, absl::StrCat("the answer of ", node, " is damaged; try again"));
-    return kExitUnreachable;
+    return FailWith(console, absl::StrCat("the answer of ", node, " is damaged; try again"), kExitUnreachable);
   }
   const std::map<std::string, std::string> described = NamesByFolder(session, arguments);
   std::set<std::string> taken;
@@ -116,26 +108,17 @@ ExitCode RunDescribeConfiguration(Session& session, const ConfigurationArguments
   return kExitYes;
 }
 
-ExitCode RunEvidenceList(Session& session, const std::string& cluster) {
-  v1::ListEvidenceRequest request;
-  request.set_cluster(cluster);
-  v1::ListEvidenceResponse response;
-  const auto context = session.Context(kUsual);
-  const grpc::Status status = session.stub().ListEvidence(context.get(), request, &response);
-  if (!status.ok()) return session.Fail(status);
-  session.Print(response, RenderEvidence);
-  return kExitYes;
+ExitCode RunEvidenceList(Session& session, const Arguments& arguments) {
+  return session.Show(&FleetStub::ListEvidence, RequestOf<v1::ListEvidenceRequest>(arguments), kUsual, RenderEvidence);
 }
 
-ExitCode RunEvidenceShow(Session& session, const std::string& id) {
+ExitCode RunEvidenceShow(Session& session, const Arguments& arguments) {
   v1::ReadEvidenceRequest request;
-  request.set_id(id);
-  const auto context = session.Context(kUsualReading);
-  const auto stream = session.stub().ReadEvidence(context.get(), request);
-  v1::ReadEvidenceResponse piece;
+  request.set_id(arguments.id);
   std::string text;
-  while (stream->Read(&piece)) text += piece.data();
-  if (const grpc::Status status = stream->Finish(); !status.ok()) return session.Fail(status);
+  const grpc::Status status =
+      session.Read(&FleetStub::ReadEvidence, request, kUsualReading, [&](const auto& piece) { text += piece.data(); });
+  if (!status.ok()) return session.Fail(status);
   absl::StrReplaceAll({{"\t", "    "}}, &text);
   for (const absl::string_view line : absl::StrSplit(text, '\n')) session.console().out << Harmless(line) << "\n";
   session.console().out << std::flush;

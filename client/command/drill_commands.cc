@@ -1,29 +1,30 @@
-#include "client/command/operation_commands.h"
-
+#include <algorithm>
 #include <utility>
 #include <vector>
 
+#include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/command/commands.h"
 #include "client/command/watch_operation.h"
 #include "client/interrupt.h"
-#include "common/json.h"
+#include "common/drill/scenarios.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
-#include "common/random.h"
 #include "common/render/operation_views.h"
-#include "common/render/text.h"
 
 namespace jettyfleet {
 namespace {
 
+// So many of the newest are listed.
+constexpr int kMostListed = 200;
+// The DC's agent is given 10 s for each node, which come one after the other.
+constexpr absl::Duration kOfDryRun = absl::Minutes(5);
+
 grpc::Status Get(Session& session, const std::string& cluster, const std::string& id, bool with_seconds,
                  v1::OperationReport* report) {
-  v1::GetOperationRequest request;
+  auto request = RequestOf<v1::GetOperationRequest>({.cluster = cluster, .id = id});
   request.set_with_seconds(with_seconds);
-  request.set_cluster(cluster);
-  request.set_operation_id(id);
-  const auto context = session.Context(kUsual);
-  return session.stub().GetOperation(context.get(), request, report);
+  return session.Call(&FleetStub::GetOperation, request, report);
 }
 
 // The drill `id`; where that is empty the newest one, or, with `later`, the newest before it that was of its kind.
@@ -43,13 +44,108 @@ const v1::OperationReport* NewestDrill(const v1::ListOperationsResponse& all, co
   return newest;
 }
 
-// So many of the newest are listed.
-constexpr int kMostListed = 200;
+v1::DrillSpec SpecFor(const v1::DrillSpec& series, const ScenarioDefinition& scenario) {
+  v1::DrillSpec spec = series;
+  spec.set_scenario(scenario.scenario);
+  if (scenario.scenario == v1::SCENARIO_DC_LOSS) spec.clear_nodes();
+  // Of the two that take a daemon, dc-loss fences unless it is asked for by itself.
+  if (scenario.scenario != v1::SCENARIO_DAEMON_KILL) spec.clear_daemon();
+  return spec;
+}
+
+// A drill of a series. Its state stays unset where that is not known.
+ExitCode RunOne(Session& session, InterruptWatch& interrupts, const v1::DrillSpec& spec,
+                v1::SeriesReport::Drill* drill) {
+  v1::StartDrillResponse response;
+  const grpc::Status status = Begin(session, &FleetStub::StartDrill, spec, &response);
+  if (!status.ok()) {
+    drill->set_reason(absl::StrCat("not started: ", status.error_message()));
+    return session.FailMutation(status, "jettyfleet drill list");
+  }
+  drill->set_operation_id(response.operation_id());
+  const ExitCode code = WatchOperation(session, interrupts, spec.cluster(), response.operation_id());
+  v1::OperationReport report;
+  const grpc::Status got = Get(session, spec.cluster(), response.operation_id(), false, &report);
+  drill->set_state(report.state());
+  drill->set_reason(got.ok() ? report.reason() : absl::StrCat("the result is unknown: ", got.error_message()));
+  return code;
+}
+
+// Runs every scenario that `spec` gives consent to, with all else as `spec` says, each a drill with a record of its
+// own; ends with the first that does not pass, and lists what was not run, and why. The drill that is under way goes on
+// without this program; the ones after it do not begin. The exit code is that of the first that did not pass.
+ExitCode RunDrillSeries(Session& session, const v1::DrillSpec& spec) {
+  InterruptWatch interrupts;
+  v1::SeriesReport series;
+  ExitCode code = kExitYes;
+  for (const ScenarioDefinition& scenario : Scenarios()) {
+    v1::SeriesReport::Drill* const drill = series.add_drills();
+    drill->set_scenario(scenario.name);
+    if (scenario.may_fence && !spec.allow_fencing()) {
+      drill->set_reason("may get a node fenced; needs --allow-fencing");
+    } else if (code != kExitYes) {
+      drill->set_reason("an earlier drill did not pass");
+    } else {
+      code = RunOne(session, interrupts, SpecFor(spec, scenario), drill);
+      if (scenario.may_be_missing && drill->state() == v1::OPERATION_STATE_REFUSED) {
+        // Whatever else it was refused for is said by the next.
+        drill->set_reason(absl::StrCat("skipped: ", drill->reason()));
+        code = kExitYes;
+        continue;
+      }
+      if (code == kExitYes && drill->state() != v1::OPERATION_STATE_PASSED) code = kExitNo;
+    }
+  }
+  session.Print(series, RenderSeries);
+  return code;
+}
+
+ExitCode RunDrillDryRun(Session& session, const v1::DrillSpec& spec) {
+  v1::DryRunDrillRequest request;
+  *request.mutable_spec() = spec;
+  return session.Ask(&FleetStub::DryRunDrill, request, kOfDryRun, [&](const v1::DryRunDrillResponse& response) {
+    session.Print(response, RenderDryRun);
+    const bool open = std::all_of(response.visits().begin(), response.visits().end(),
+                                  [](const v1::PlannedVisit& visit) { return visit.gate().empty(); });
+    return open ? kExitYes : kExitRefused;
+  });
+}
+
+// The exit code is that of the first drill whose gate is not open.
+ExitCode RunDrySeries(Session& session, const v1::DrillSpec& spec) {
+  ExitCode code = kExitYes;
+  for (const ScenarioDefinition& scenario : Scenarios()) {
+    if (scenario.may_fence && !spec.allow_fencing()) continue;
+    const ExitCode one = RunDrillDryRun(session, SpecFor(spec, scenario));
+    if (code == kExitYes) code = one;
+  }
+  return code;
+}
+
+ExitCode ShowFleet(Session& session, const Arguments& arguments) {
+  return session.Show(&WaveStub::GetFleet, RequestOf<v1::GetFleetRequest>(arguments), kUsual, RenderFleet);
+}
+
+ExitCode Abort(Session& session, const Arguments& arguments, const std::string& kind) {
+  if (const std::string& id = arguments.id; IsThroughFleet(id)) {
+    return TellFleet(
+        session, &WaveStub::AbortFleet, arguments,
+        absl::StrCat(id, " starts no further clusters and stops the running ones; follow it: ", FollowCommand("", id)));
+  }
+  auto request = RequestOf<v1::AbortOperationRequest>(arguments);
+  request.set_kind(kind);
+  return session.Change(&FleetStub::AbortOperation, request, kUsual, "jettyfleet status", [&](const auto& response) {
+    const std::string& stopped = response.operation_id();
+    return session.PrintLine(response, absl::StrCat(OperationKindOf(stopped), " ", stopped,
+                                                    " is stopping and returns to service what it took out; follow it: ",
+                                                    FollowCommand(arguments.cluster, stopped)));
+  });
+}
 
 }  // namespace
 
-grpc::Status ReadOperations(Session& session, const std::string& cluster, const std::string& kind,
-                            v1::ListOperationsResponse* operations) {
+ExitCode ReadOperations(Session& session, const std::string& cluster, const std::string& kind,
+                        v1::ListOperationsResponse* operations) {
   std::vector<v1::OperationReport> newest;  // first
   v1::ListOperationsRequest request;
   request.set_cluster(cluster);
@@ -57,9 +153,8 @@ grpc::Status ReadOperations(Session& session, const std::string& cluster, const 
   request.set_in_pages(true);
   do {
     v1::ListOperationsResponse page;
-    const auto context = session.Context(kUsual);
-    const grpc::Status status = session.stub().ListOperations(context.get(), request, &page);
-    if (!status.ok()) return status;
+    const grpc::Status status = session.Call(&FleetStub::ListOperations, request, &page);
+    if (!status.ok()) return session.Fail(status);
     for (auto report = page.mutable_operations()->rbegin(); report != page.mutable_operations()->rend(); ++report) {
       // Older coordinators send both kinds.
       const bool wanted = kind.empty() || (kind == "rollout") == report->spec().has_rollout();
@@ -70,85 +165,82 @@ grpc::Status ReadOperations(Session& session, const std::string& cluster, const 
   for (auto report = newest.rbegin(); report != newest.rend(); ++report) {
     *operations->add_operations() = std::move(*report);
   }
-  return grpc::Status::OK;
+  return kExitYes;
 }
 
-ExitCode RunDrillStart(Session& session, const v1::DrillSpec& spec, absl::Duration wait, bool detach) {
-  // From here on Ctrl-C must not end the program between the start and the word on how to go on.
+ExitCode RunDrillStart(Session& session, const Arguments& arguments) {
+  const Console& console = session.console();
+  v1::DrillSpec spec = arguments.drill;
+  spec.set_cluster(arguments.cluster);
+  spec.set_why(arguments.why);
+  const bool all = arguments.other_scenario == OtherScenario::kAll;
+  if (arguments.other_scenario != OtherScenario::kNone && arguments.wait > absl::ZeroDuration()) {
+    return FailUsage(console, "--wait works with one drill of one cluster; leave it out, or name another scenario");
+  }
+  if (arguments.other_scenario == OtherScenario::kCoordinator) {
+    if (spec.cluster().empty() && arguments.selector.empty() && !arguments.dry_run)
+      return RunTakeover(session, arguments);
+    return FailUsage(console, "--scenario coordinator is about no cluster; leave out the cluster and --dry-run");
+  }
+  if (!arguments.selector.empty()) {
+    if (!all) return RunFleetStart(session, arguments, spec, arguments.dry_run);
+    return FailUsage(console, "--scenario all works with one cluster only; name one scenario, or use schedules");
+  }
+  if (arguments.dry_run) return all ? RunDrySeries(session, spec) : RunDrillDryRun(session, spec);
+  if (all && arguments.detach) {
+    return FailUsage(console,
+                     "--scenario all starts one drill after another and must keep running; leave out --detach");
+  }
+  if (all) return RunDrillSeries(session, spec);
+  return StartOperation(session, &FleetStub::StartDrill, spec, arguments, "jettyfleet drill list");
+}
+
+ExitCode RunDrillScenarios(Session& session, const Arguments&) {
+  const v1::ScenarioList known = KnownScenarios();
+  return session.Print(known, RenderScenarios(known));
+}
+
+ExitCode RunDrillWatch(Session& session, const Arguments& arguments) {
   InterruptWatch interrupts;
-  v1::StartDrillRequest request;
-  *request.mutable_spec() = spec;
-  v1::StartDrillResponse response;
-  const grpc::Status status = StartInTurn(session, interrupts, spec.cluster(), wait, [&] {
-    request.set_request_id(RandomUuid());
-    return session.stub().StartDrill(session.Context(kUsual).get(), request, &response);
-  });
-  if (!status.ok()) return session.FailMutation(status, "jettyfleet drill list");
-  return FollowOrTell(session, interrupts, spec.cluster(), response, detach);
+  return WatchOperation(session, interrupts, arguments.cluster, arguments.id);
 }
 
-ExitCode RunDrillWatch(Session& session, const WatchArguments& arguments) {
-  if (IsThroughFleet(arguments.operation_id)) return RunFleetWatch(session, arguments.operation_id);
-  InterruptWatch interrupts;
-  return WatchOperation(session, interrupts, arguments);
-}
-
-ExitCode RunDrillList(Session& session, const std::string& cluster) {
+ExitCode RunDrillList(Session& session, const Arguments& arguments) {
   v1::ListOperationsResponse response;
-  if (const grpc::Status status = ReadOperations(session, cluster, "", &response); !status.ok()) {
-    return session.Fail(status);
-  }
+  if (const ExitCode read = ReadOperations(session, arguments.cluster, "", &response); read != kExitYes) return read;
   const Console& console = session.console();
-  console.out << (session.json() ? ToJson(response) : RenderOperations(response, absl::Now(), console.colour));
-  if (!session.json() && cluster.empty()) console.out << FleetList(session, /*rollouts=*/false);
-  console.out << std::flush;
+  session.Print(response, RenderOperations(response, absl::Now(), console.colour));
+  if (!session.json() && arguments.cluster.empty()) console.out << FleetList(session, /*rollouts=*/false) << std::flush;
   return kExitYes;
 }
 
-ExitCode RunDrillShow(Session& session, const std::string& cluster, const std::string& id, bool with_seconds) {
-  if (IsThroughFleet(id)) return RunFleetShow(session, id);
+ExitCode RunDrillShow(Session& session, const Arguments& arguments) {
+  if (IsThroughFleet(arguments.id)) return ShowFleet(session, arguments);
   v1::OperationReport report;
-  if (const grpc::Status status = Get(session, cluster, id, with_seconds, &report); !status.ok()) {
-    return session.Fail(status);
-  }
-  const Console& console = session.console();
-  switch (session.output()) {
-    case Output::kJson:
-      console.out << ToJson(report);
-      break;
-    case Output::kJunit:
-      console.out << RenderDrillJunit(report, absl::Now());
-      break;
-    case Output::kHtml:  // only the report has it
-    case Output::kTable:
-      console.out << RenderLive(report, absl::Now(), console.colour);
-      if (with_seconds) console.out << "\n" << RenderSeconds(report.seconds(), console.colour);
-  }
-  console.out << std::flush;
-  return kExitYes;
+  const grpc::Status status = Get(session, arguments.cluster, arguments.id, arguments.with_seconds, &report);
+  if (!status.ok()) return session.Fail(status);
+  if (session.output() == Output::kJunit) return session.Print(report, RenderDrillJunit(report, absl::Now()));
+  const bool colour = session.console().colour;
+  const std::string seconds = arguments.with_seconds ? "\n" + RenderSeconds(report.seconds(), colour) : "";
+  return session.Print(report, RenderLive(report, absl::Now(), colour) + seconds);
 }
 
-ExitCode RunDrillReport(Session& session, const std::string& cluster, const std::string& id) {
-  if (IsThroughFleet(id)) return RunFleetShow(session, id);
+ExitCode RunDrillReport(Session& session, const Arguments& arguments) {
+  if (IsThroughFleet(arguments.id)) return ShowFleet(session, arguments);
   const bool html = session.output() == Output::kHtml;
   v1::OperationReport report;
-  if (const grpc::Status status = Get(session, cluster, id, html, &report); !status.ok()) return session.Fail(status);
-  const Console& console = session.console();
-  console.out << (html             ? RenderReportHtml(report, absl::Now())
-                  : session.json() ? ToJson(report)
-                                   : RenderReport(report, absl::Now(), console.colour))
-              << std::flush;
+  const grpc::Status status = Get(session, arguments.cluster, arguments.id, html, &report);
+  if (!status.ok()) return session.Fail(status);
+  const absl::Time now = absl::Now();
+  session.Print(report, html ? RenderReportHtml(report, now) : RenderReport(report, now, session.console().colour));
   return ExitCodeOf(report.state());
 }
 
-ExitCode RunDrillCompare(Session& session, const std::string& cluster, const std::string& before,
-                         const std::string& now) {
+ExitCode RunDrillCompare(Session& session, const Arguments& arguments) {
   v1::ListOperationsResponse all;
-  if (const grpc::Status status = ReadOperations(session, cluster, "drill", &all); !status.ok()) {
-    return session.Fail(status);
-  }
-  const v1::OperationReport* const later = NewestDrill(all, now, nullptr);
-  const v1::OperationReport* const earlier = later == nullptr ? nullptr : NewestDrill(all, before, later);
+  if (const ExitCode read = ReadOperations(session, arguments.cluster, "drill", &all); read != kExitYes) return read;
+  const v1::OperationReport* const later = NewestDrill(all, arguments.id, nullptr);
+  const v1::OperationReport* const earlier = later == nullptr ? nullptr : NewestDrill(all, arguments.earlier_id, later);
   if (earlier == nullptr) {
     return FailUsage(session.console(), later == nullptr ? "no such drill; see jettyfleet drill list"
                                                          : "no earlier drill of that kind; see jettyfleet drill list");
@@ -158,36 +250,11 @@ ExitCode RunDrillCompare(Session& session, const std::string& cluster, const std
     const grpc::Status status = Get(session, drill->spec().cluster(), drill->id(), false, both.add_operations());
     if (!status.ok()) return session.Fail(status);
   }
-  const Console& console = session.console();
-  console.out << (session.json() ? ToJson(both)
-                                 : RenderComparison(both.operations(0), both.operations(1), console.colour))
-              << std::flush;
-  return kExitYes;
+  return session.Print(both, RenderComparison(both.operations(0), both.operations(1), session.console().colour));
 }
 
-ExitCode RunAbort(Session& session, const std::string& cluster, const std::string& id, const std::string& why,
-                  const std::string& kind) {
-  if (IsThroughFleet(id)) return RunFleetAbort(session, id, why);
-  v1::AbortOperationRequest request;
-  request.set_request_id(RandomUuid());
-  request.set_cluster(cluster);
-  request.set_operation_id(id);
-  request.set_why(why);
-  request.set_kind(kind);
-  v1::AbortOperationResponse response;
-  const auto context = session.Context(kUsual);
-  const grpc::Status status = session.stub().AbortOperation(context.get(), request, &response);
-  if (!status.ok()) return session.FailMutation(status, "jettyfleet status");
-  const Console& console = session.console();
-  if (session.json()) {
-    console.out << ToJson(response) << std::flush;
-  } else {
-    const std::string stopped = Harmless(response.operation_id());
-    console.out << OperationKindOf(stopped) << " " << stopped
-                << " is stopping and returns to service what it took out; follow it: "
-                << FollowCommand(cluster, stopped) << std::endl;
-  }
-  return kExitYes;
-}
+ExitCode RunAbort(Session& session, const Arguments& arguments) { return Abort(session, arguments, ""); }
+
+ExitCode RunDrillAbort(Session& session, const Arguments& arguments) { return Abort(session, arguments, "drill"); }
 
 }  // namespace jettyfleet

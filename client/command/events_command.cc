@@ -13,6 +13,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr absl::Duration kHistory = absl::Minutes(1);
+constexpr absl::Duration kListAgainAfter = absl::Seconds(1);
 constexpr uint32_t kUsualOnTerminal = 50;
 // Further back than what is printed: units that stopped as a part of a visit are known by its beginning.
 constexpr uint32_t kReadBack = 10;
@@ -32,60 +33,54 @@ class Visits {
 };
 
 // What people read, or all that the journal has.
-std::string Line(const Session& session, const EventsArguments& arguments, const v1::JournalRecord& event,
-                 Visits* visits) {
+std::string Line(const Session& session, const Arguments& arguments, const v1::JournalRecord& event, Visits* visits) {
   const Console& console = session.console();
   if (session.json()) return ToJsonLine(event);
-  if (arguments.details || !console.terminal) return RenderEvent(event, console.colour);
+  if (arguments.events.details || !console.terminal) return RenderEvent(event, console.colour);
   if (!visits->IsNews(event)) return "";
   return RenderBriefEvent(event, /*with_cluster=*/arguments.cluster.empty(), console.colour);
 }
 
 // One stream, printed as it comes. `last` is the cursor, moved on with every event.
-grpc::Status PrintEvents(Session& session, const EventsArguments& arguments, InterruptWatch* interrupts, uint64_t* last,
+grpc::Status PrintEvents(Session& session, const Arguments& arguments, InterruptWatch* interrupts, uint64_t* last,
                          bool* connected) {
   const Console& console = session.console();
-  v1::ListEventsRequest request;
-  request.set_cluster(arguments.cluster);
+  const EventsArguments& events = arguments.events;
+  auto request = RequestOf<v1::ListEventsRequest>(arguments);
   request.set_after(*last);
-  request.set_follow(arguments.follow);
-  const bool is_usual = console.terminal && !session.json() && *last == 0 && arguments.since == absl::ZeroDuration();
-  const uint32_t newest = arguments.last > 0 ? arguments.last : is_usual ? kUsualOnTerminal : 0;
-  request.set_newest(arguments.follow ? newest : newest * kReadBack);
-  const absl::Time since =
-      arguments.since > absl::ZeroDuration() ? absl::Now() - arguments.since : absl::InfinitePast();
-  if (arguments.since > absl::ZeroDuration()) *request.mutable_since() = ToProto(since);
-  const auto context = session.Context(arguments.follow ? absl::InfiniteDuration() : kHistory);
-  if (interrupts != nullptr) interrupts->OnInterrupt([&context] { context->TryCancel(); });
-  const auto stream = session.stub().ListEvents(context.get(), request);
-  v1::ListEventsResponse response;
+  request.set_follow(events.follow);
+  const bool is_usual = console.terminal && !session.json() && *last == 0 && events.since == absl::ZeroDuration();
+  const uint32_t newest = events.last > 0 ? events.last : is_usual ? kUsualOnTerminal : 0;
+  request.set_newest(events.follow ? newest : newest * kReadBack);
+  const absl::Time since = events.since > absl::ZeroDuration() ? absl::Now() - events.since : absl::InfinitePast();
+  if (events.since > absl::ZeroDuration()) *request.mutable_since() = ToProto(since);
   std::deque<std::string> lines;  // that may be too many
   Visits visits;
-  while (stream->Read(&response)) {
+  const auto take = [&](const v1::ListEventsResponse& response) {
     *connected = true;
     *last = response.event().sequence();
-    if (FromProto(response.event().at()) < since) continue;
+    if (FromProto(response.event().at()) < since) return;
     const std::string line = Line(session, arguments, response.event(), &visits);
-    if (newest == 0 || arguments.follow) {
+    if (newest == 0 || events.follow) {
       console.out << line << std::flush;
     } else if (!line.empty()) {
       lines.push_back(line);
       if (lines.size() > newest) lines.pop_front();
     }
-  }
+  };
+  const absl::Duration usual = events.follow ? absl::InfiniteDuration() : kHistory;
+  const grpc::Status status = session.Read(&FleetStub::ListEvents, request, usual, take, interrupts);
   for (const std::string& line : lines) console.out << line;
   console.out << std::flush;
-  const grpc::Status status = stream->Finish();
-  if (interrupts != nullptr) interrupts->OnInterrupt(nullptr);
   return status;
 }
 
 }  // namespace
 
-ExitCode RunEvents(Session& session, const EventsArguments& arguments) {
-  uint64_t last = arguments.after;
+ExitCode RunEvents(Session& session, const Arguments& arguments) {
+  uint64_t last = arguments.events.after;
   bool connected = false;
-  if (!arguments.follow) {
+  if (!arguments.events.follow) {
     const grpc::Status status = PrintEvents(session, arguments, nullptr, &last, &connected);
     return status.ok() ? kExitYes : session.Fail(status);
   }
@@ -101,7 +96,7 @@ ExitCode RunEvents(Session& session, const EventsArguments& arguments) {
     if (!lost || !connected) return session.Fail(status);
     if (!told) PrintError(session.console(), "lost the connection to the coordinator; retrying");
     told = true;
-    if (session.PauseBeforeRetry(interrupts, arguments.retry_after)) return kExitYes;
+    if (session.PauseBeforeRetry(interrupts, kListAgainAfter)) return kExitYes;
   }
 }
 

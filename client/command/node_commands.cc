@@ -3,11 +3,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
-#include "client/command/operation_commands.h"
+#include "client/command/watch_operation.h"
 #include "common/proto_time.h"
-#include "common/random.h"
 #include "common/render/text.h"
-#include "proto/fleet_service.grpc.pb.h"
 
 namespace jettyfleet {
 namespace {
@@ -28,15 +26,15 @@ std::string WhatIsMissing(const v1::ClusterStatus& cluster, const std::string& n
 
 }  // namespace
 
-ExitCode RunNodeOut(Session& session, const std::string& cluster, const std::string& node, absl::Duration time,
-                    const std::string& why, absl::Duration wait) {
+ExitCode RunNodeOut(Session& session, const Arguments& arguments) {
+  const std::string& node = arguments.node;
   v1::DrillSpec spec;
-  spec.set_cluster(cluster);
+  spec.set_cluster(arguments.cluster);
   spec.set_scenario(v1::SCENARIO_ROLLOUT);
   spec.add_nodes(node);
-  spec.set_why(why);
-  *spec.mutable_rollout()->mutable_task()->mutable_by_hand() = ToProto(time);
-  const ExitCode out = RunRolloutStart(session, spec, wait, /*detach=*/false);
+  spec.set_why(arguments.why);
+  *spec.mutable_rollout()->mutable_task()->mutable_by_hand() = ToProto(arguments.out_for);
+  const ExitCode out = StartOperation(session, &FleetStub::StartRollout, spec, arguments, "jettyfleet rollout list");
   if (out != kExitYes || session.json()) return out;
   session.console().out << "\n"
                         << Harmless(node) << " has left the cluster, and nobody will fence it: you may switch it off.\n"
@@ -45,27 +43,24 @@ ExitCode RunNodeOut(Session& session, const std::string& cluster, const std::str
   return out;
 }
 
-ExitCode RunNodeBack(Session& session, const std::string& cluster, const std::string& node, const std::string& why) {
-  v1::ReturnNodeRequest request;
-  request.set_request_id(RandomUuid());
-  request.set_cluster(cluster);
-  request.set_node(node);
-  request.set_why(why);
+ExitCode RunNodeBack(Session& session, const Arguments& arguments) {
+  const std::string& node = arguments.node;
   v1::ReturnNodeResponse response;
-  const grpc::Status returned = session.stub().ReturnNode(session.Context(kUsual).get(), request, &response);
+  const grpc::Status returned =
+      session.Call(&FleetStub::ReturnNode, RequestOf<v1::ReturnNodeRequest>(arguments), &response);
   if (!returned.ok()) return session.FailMutation(returned, "jettyfleet status");
   std::string missing;
   for (const absl::Time end = absl::Now() + kReturn; absl::Now() < end; absl::SleepFor(kLook)) {
     v1::GetStatusRequest look;
     look.set_cluster(response.cluster());
     v1::GetStatusResponse status;
-    const grpc::Status looked = session.stub().GetStatus(session.Context(kUsual).get(), look, &status);
+    const grpc::Status looked = session.Call(&FleetStub::GetStatus, look, &status);
     const std::string now = !looked.ok()                ? looked.error_message()
                             : status.clusters().empty() ? "the cluster is unknown"
                                                         : WhatIsMissing(status.clusters(0), node);
     // Somebody else's node may still be out.
     if (now.empty() && !status.clusters(0).planned().empty()) break;
-    if (now.empty()) return RunVerify(session, response.cluster());
+    if (now.empty()) return RunVerify(session, {.cluster = response.cluster()});
     if (now != missing && !session.json()) session.console().out << "waiting: " << Harmless(now) << std::endl;
     missing = now;
   }

@@ -1,22 +1,15 @@
-#include "client/command/commands.h"
-
-#include <grpcpp/support/sync_stream.h>
-
 #include <algorithm>
-#include <memory>
 
-#include "absl/status/statusor.h"
-#include "common/description/description_yaml.h"
-#include "common/description/yaml_reader.h"
-#include "common/file.h"
+#include "client/command/commands.h"
 #include "common/json.h"
 #include "common/proto_time.h"
-#include "common/random.h"
 #include "common/render/fleet_views.h"
 #include "proto/fleet_service.grpc.pb.h"
 
 namespace jettyfleet {
 namespace {
+
+using RouteStub = v1::RouteService::Stub;
 
 // Every host looks again first.
 constexpr absl::Duration kUsualShow = absl::Seconds(20);
@@ -25,92 +18,55 @@ constexpr absl::Duration kUsualChange = absl::Minutes(30);
 // Up to 20 steps of an hour.
 constexpr absl::Duration kUsualShift = absl::Hours(24);
 
-template <typename Request>
-Request Changing(const RouteArguments& arguments) {
-  Request request;
-  request.set_request_id(RandomUuid());
-  request.set_cluster(arguments.cluster);
-  request.set_why(arguments.why);
-  return request;
-}
-
 // Prints each step as it comes; the stream's end is the command's.
-ExitCode Follow(Session& session, std::unique_ptr<grpc::ClientReaderInterface<v1::RouteProgress>> stream) {
+template <typename Request>
+ExitCode ChangeRoute(Session& session, StreamRpc<RouteStub, Request, v1::RouteProgress> rpc, const Request& request,
+                     absl::Duration usual) {
   const Console& console = session.console();
-  v1::RouteProgress progress;
-  while (stream->Read(&progress)) {
+  const grpc::Status status = session.Read(rpc, request, usual, [&](const v1::RouteProgress& progress) {
     console.out << (session.json() ? ToJsonLine(progress) : RenderRouteProgress(progress, console.colour))
                 << std::flush;
-  }
-  const grpc::Status status = stream->Finish();
+  });
   return status.ok() ? kExitYes : session.FailMutation(status, "jettyfleet route show");
 }
 
 }  // namespace
 
-ExitCode RunRouteShow(Session& session, const std::string& cluster) {
-  v1::RouteShowRequest request;
-  request.set_cluster(cluster);
-  v1::RouteShowResponse response;
-  const auto context = session.Context(kUsualShow);
-  const grpc::Status status =
-      v1::RouteService::NewStub(session.channel())->ShowRoute(context.get(), request, &response);
-  if (!status.ok()) return session.Fail(status);
-  session.Print(response, RenderRoute);
-  return ExitCodeOf(response.agrees());
+ExitCode RunRouteShow(Session& session, const Arguments& arguments) {
+  const auto request = RequestOf<v1::RouteShowRequest>(arguments);
+  return session.Ask(&RouteStub::ShowRoute, request, kUsualShow, [&](const v1::RouteShowResponse& response) {
+    session.Print(response, RenderRoute);
+    return ExitCodeOf(response.agrees());
+  });
 }
 
-ExitCode RunRouteRender(const Console& console, const std::string& file, const std::string& host) {
-  const bool from_input = file == "-";
-  const absl::StatusOr<std::string> yaml =
-      from_input ? ReadDescriptor(0, "standard input", kYamlLimitBytes) : ReadSmallFile(file, kYamlLimitBytes);
-  if (!yaml.ok()) return FailUsage(console, yaml.status().message());
-  const absl::StatusOr<v1::ClusterDescription> description =
-      ParseDescription(*yaml, from_input ? "standard input" : file);
-  if (!description.ok()) return FailUsage(console, description.status().message());
-  const absl::StatusOr<std::string> text = RenderHaproxy(*description, host);
-  if (!text.ok()) return FailUsage(console, text.status().message());
-  console.out << *text << std::flush;
-  return kExitYes;
+ExitCode RunRouteApply(Session& session, const Arguments& arguments) {
+  auto request = RequestOf<v1::RouteApplyRequest>(arguments);
+  request.set_take_over(arguments.route.take_over);
+  return ChangeRoute(session, &RouteStub::ApplyRoute, request, kUsualChange);
 }
 
-ExitCode RunRouteApply(Session& session, const RouteArguments& arguments) {
-  auto request = Changing<v1::RouteApplyRequest>(arguments);
-  request.set_take_over(arguments.take_over);
-  const auto context = session.Context(kUsualChange);
-  return Follow(session, v1::RouteService::NewStub(session.channel())->ApplyRoute(context.get(), request));
-}
-
-ExitCode RunRouteDrain(Session& session, const RouteArguments& arguments) {
-  auto request = Changing<v1::RouteDrainRequest>(arguments);
-  request.set_node(arguments.node);
-  if (arguments.lease.has_value()) *request.mutable_lease() = ToProto(*arguments.lease);
-  if (arguments.deadline.has_value()) *request.mutable_deadline() = ToProto(*arguments.deadline);
-  if (arguments.least.has_value()) *request.mutable_min() = ToProto(*arguments.least);
-  if (arguments.idle.has_value()) *request.mutable_idle() = ToProto(*arguments.idle);
+ExitCode RunRouteDrain(Session& session, const Arguments& arguments) {
+  auto request = RequestOf<v1::RouteDrainRequest>(arguments);
+  request.MergeFrom(arguments.route.drain);
   // What people are given is no part of the usual time.
   const absl::Duration asked_for =
-      std::max({arguments.deadline.value_or(absl::ZeroDuration()), arguments.least.value_or(absl::ZeroDuration()),
-                2 * arguments.idle.value_or(absl::ZeroDuration())});
-  const auto context = session.Context(kUsualChange + asked_for);
-  return Follow(session, v1::RouteService::NewStub(session.channel())->DrainNode(context.get(), request));
+      std::max({FromProto(request.deadline()), FromProto(request.min()), 2 * FromProto(request.idle())});
+  return ChangeRoute(session, &RouteStub::DrainNode, request, kUsualChange + asked_for);
 }
 
-ExitCode RunRouteRestore(Session& session, const RouteArguments& arguments) {
-  auto request = Changing<v1::RouteRestoreRequest>(arguments);
-  request.set_node(arguments.node);
-  const auto context = session.Context(kUsualChange);
-  return Follow(session, v1::RouteService::NewStub(session.channel())->RestoreNode(context.get(), request));
+ExitCode RunRouteRestore(Session& session, const Arguments& arguments) {
+  return ChangeRoute(session, &RouteStub::RestoreNode, RequestOf<v1::RouteRestoreRequest>(arguments), kUsualChange);
 }
 
-ExitCode RunRouteShift(Session& session, const RouteArguments& arguments) {
-  auto request = Changing<v1::RouteShiftRequest>(arguments);
+ExitCode RunRouteShift(Session& session, const Arguments& arguments) {
+  const RouteArguments& route = arguments.route;
+  auto request = RequestOf<v1::RouteShiftRequest>(arguments);
   *request.mutable_nodes() = {arguments.nodes.begin(), arguments.nodes.end()};
-  *request.mutable_steps() = {arguments.steps.begin(), arguments.steps.end()};
-  if (arguments.hold.has_value()) *request.mutable_hold() = ToProto(*arguments.hold);
-  request.set_budget_failures(arguments.budget_failures);
-  const auto context = session.Context(kUsualShift);
-  return Follow(session, v1::RouteService::NewStub(session.channel())->ShiftTraffic(context.get(), request));
+  *request.mutable_steps() = {route.steps.begin(), route.steps.end()};
+  if (route.hold.has_value()) *request.mutable_hold() = ToProto(*route.hold);
+  request.set_budget_failures(route.budget_failures);
+  return ChangeRoute(session, &RouteStub::ShiftTraffic, request, kUsualShift);
 }
 
 }  // namespace jettyfleet

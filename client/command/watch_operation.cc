@@ -14,6 +14,10 @@
 namespace jettyfleet {
 namespace {
 
+constexpr absl::Duration kLookAgain = absl::Seconds(1);
+// How long a coordinator may be away in the middle; it takes its operations up again when it is back.
+constexpr absl::Duration kMayBeAway = absl::Minutes(5);
+
 // Draws reports in the way that suits the output: over the last picture, as lines, or as JSON.
 class LiveOutput {
  public:
@@ -72,19 +76,14 @@ class LiveOutput {
 };
 
 // One stream. OK: it ended, with or without the operation's end.
-grpc::Status Follow(Session& session, InterruptWatch& interrupts, const WatchArguments& arguments, LiveOutput* output) {
+grpc::Status Follow(Session& session, InterruptWatch& interrupts, const std::string& cluster, const std::string& id,
+                    LiveOutput* output) {
   v1::WatchOperationRequest request;
-  request.set_cluster(arguments.cluster);
+  request.set_cluster(cluster);
   // The same one after a reconnection, even if another has begun.
-  request.set_operation_id(output->last().id().empty() ? arguments.operation_id : output->last().id());
-  const auto context = session.Context(absl::InfiniteDuration());
-  interrupts.OnInterrupt([&context] { context->TryCancel(); });
-  const auto stream = session.stub().WatchOperation(context.get(), request);
-  v1::WatchOperationResponse response;
-  while (stream->Read(&response)) output->Show(response.report());
-  const grpc::Status status = stream->Finish();
-  interrupts.OnInterrupt(nullptr);
-  return status;
+  request.set_operation_id(output->last().id().empty() ? id : output->last().id());
+  const auto show = [output](const v1::WatchOperationResponse& response) { output->Show(response.report()); };
+  return session.Read(&FleetStub::WatchOperation, request, absl::InfiniteDuration(), show, &interrupts);
 }
 
 ExitCode Leave(Session& session, const v1::OperationReport& last, const std::string& id) {
@@ -100,6 +99,32 @@ ExitCode Leave(Session& session, const v1::OperationReport& last, const std::str
   return kExitNo;
 }
 
+ExitCode WatchFleet(Session& session, InterruptWatch& interrupts, const std::string& id) {
+  const Console& console = session.console();
+  v1::FleetOperation last;
+  absl::Time heard_at = absl::Now();
+  for (;;) {
+    v1::FleetOperation operation;
+    const grpc::Status got = session.Call(&WaveStub::GetFleet, RequestOf<v1::GetFleetRequest>({.id = id}), &operation);
+    if (got.ok()) {
+      heard_at = absl::Now();
+      if (!session.json()) {
+        console.out << RenderFleetProgress(last, operation, heard_at) << std::flush;
+      } else if (operation.SerializeAsString() != last.SerializeAsString()) {
+        console.out << ToJsonLine(operation) << std::flush;
+      }
+      last = operation;
+      if (HasEnded(operation.state())) {
+        if (!session.json()) console.out << "\n" << RenderFleet(operation, console.colour) << std::flush;
+        return ExitCodeOf(operation.state());
+      }
+    } else if (got.error_code() != grpc::UNAVAILABLE || last.id().empty() || absl::Now() - heard_at > kMayBeAway) {
+      return session.Fail(got);
+    }
+    if (interrupts.Sleep(kLookAgain)) return Leave(session, {}, id);
+  }
+}
+
 constexpr absl::Duration kLookEvery = absl::Seconds(2);
 
 // The operation that has the cluster; empty: none, or that is not known.
@@ -107,25 +132,26 @@ std::string HolderOf(Session& session, const std::string& cluster) {
   v1::GetStatusRequest request;
   request.set_cluster(cluster);
   v1::GetStatusResponse response;
-  const auto context = session.Context(kUsual);
-  const bool answered = session.stub().GetStatus(context.get(), request, &response).ok();
+  const bool answered = session.Call(&FleetStub::GetStatus, request, &response).ok();
   return answered && response.clusters_size() == 1 ? response.clusters(0).running_operation() : "";
 }
 
 }  // namespace
 
-ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const WatchArguments& arguments) {
+ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std::string& cluster,
+                        const std::string& id) {
+  if (IsThroughFleet(id)) return WatchFleet(session, interrupts, id);
   LiveOutput output(session);
   absl::Time lost_at = absl::InfiniteFuture();
   for (;;) {
     const uint64_t shown_before = output.shown();
-    const grpc::Status status = Follow(session, interrupts, arguments, &output);
+    const grpc::Status status = Follow(session, interrupts, cluster, id, &output);
     const v1::OperationReport& last = output.last();
     if (HasEnded(last.state())) {
       output.Finish();
       return ExitCodeOf(last.state());
     }
-    if (interrupts.interrupted()) return Leave(session, last, last.id().empty() ? arguments.operation_id : last.id());
+    if (interrupts.interrupted()) return Leave(session, last, last.id().empty() ? id : last.id());
     const bool gone = status.ok() || status.error_code() == grpc::UNAVAILABLE || status.error_code() == grpc::CANCELLED;
     // Before the first report there is nothing to come back to.
     if (!gone || last.id().empty()) return session.Fail(status);
@@ -134,22 +160,16 @@ ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const Watc
       PrintError(session.console(), "lost the connection to the coordinator; retrying");
       output.StartAnew();
     }
-    if (absl::Now() - lost_at > arguments.patience) return session.Fail(status);
-    session.PauseBeforeRetry(interrupts, arguments.retry_after);
+    if (absl::Now() - lost_at > kMayBeAway) return session.Fail(status);
+    session.PauseBeforeRetry(interrupts, kLookAgain);
   }
 }
 
 ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id) {
-  std::ostream& out = session.console().out;
-  if (session.json()) {
-    out << ToJson(response) << std::flush;
-    return kExitYes;
-  }
   const std::string name = Harmless(id);
   const absl::string_view kind = OperationKindOf(name);
-  out << kind << " " << name << " has begun\n  follow it: " << FollowCommand("", name) << "\n  stop it:   jettyfleet "
-      << kind << " abort " << name << " --why REASON" << std::endl;
-  return kExitYes;
+  return session.Print(response, absl::StrCat(kind, " ", name, " has begun\n  follow it: ", FollowCommand("", name),
+                                              "\n  stop it:   jettyfleet ", kind, " abort ", name, " --why REASON\n"));
 }
 
 grpc::Status StartInTurn(Session& session, InterruptWatch& interrupts, const std::string& cluster,

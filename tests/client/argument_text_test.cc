@@ -1,10 +1,9 @@
-#include "client/argument_text.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <fstream>
 
+#include "client/cli.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {

@@ -1,0 +1,322 @@
+#include <CLI/Config.hpp>
+#include <CLI/Formatter.hpp>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
+#include "client/options.h"
+#include "common/description/yaml_reader.h"
+#include "common/drill/actions.h"
+#include "common/drill/scenarios.h"
+#include "common/maintenance/task_name.h"
+#include "common/proto_time.h"
+
+namespace jettyfleet {
+namespace {
+
+constexpr char kManyClusters[] = "Many clusters";
+
+// Gives what `add` adds a heading of its own in help texts.
+void AddGroup(CLI::App& app, const char* heading, const std::function<void()>& add) {
+  const std::size_t before = app.get_options().size();
+  add();
+  const std::vector<CLI::Option*> options = app.get_options();
+  for (std::size_t i = before; i < options.size(); ++i) options[i]->group(heading);
+}
+
+void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
+  using Scenario = std::pair<v1::Scenario, OtherScenario>;
+  Choices<Scenario> scenarios = {{"all", {v1::SCENARIO_UNSPECIFIED, OtherScenario::kAll}},
+                                 {"coordinator", {v1::SCENARIO_UNSPECIFIED, OtherScenario::kCoordinator}}};
+  for (const auto& one : Scenarios()) scenarios.push_back({one.name, {one.scenario, OtherScenario::kNone}});
+  const auto choose = [spec, other](const Scenario& scenario) {
+    spec->set_scenario(scenario.first);
+    *other = scenario.second;
+  };
+  const char* const what =
+      "How each node is taken out of service (see 'jettyfleet drill scenarios'); all: run every scenario in turn; "
+      "coordinator: move jettyfleet's coordinator to its other host";
+  AddChoiceOption(start, "--scenario", what, scenarios, choose)->required();
+  start.add_flag_callback(
+      "--allow-fencing", [spec] { spec->set_allow_fencing(true); },
+      "Allow a node to be fenced; required by peer-partition, daemon-kill, node-crash and dc-loss");
+  Choices<v1::KillDaemon::Daemon> daemons;
+  for (const ClusterDaemon& daemon : kClusterDaemons) daemons.emplace_back(daemon.name, daemon.daemon);
+  AddChoiceOption(start, "--daemon",
+                  "With daemon-kill: the daemon to kill (default pacemaker-controld). With dc-loss: kill this daemon "
+                  "on the DC instead of fencing it",
+                  daemons, [spec](auto daemon) { spec->set_daemon(daemon); });
+}
+
+void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
+  start.add_option_function<std::string>(
+      "--resource", [spec](const std::string& text) { spec->set_resource(text); },
+      "The resource; may be left out if the cluster has only one");
+  start
+      .add_option_function<std::vector<std::string>>(
+          "--node",
+          [spec](const std::vector<std::string>& nodes) {
+            for (const std::string& node : nodes) spec->add_nodes(node);
+          },
+          "Only this node; may be repeated (default: all nodes that run an instance, the DC last)")
+      ->delimiter(',')
+      ->allow_extra_args(false);  // what follows may be the cluster
+  start.add_flag_callback(
+      "--without-fencing", [spec] { spec->set_without_fencing(true); },
+      "Run on two nodes that have no fencing: if they lose each other meanwhile, each goes on as if the other were "
+      "dead");
+  start.add_option_function<uint32_t>(
+      "--min-serving", [spec](uint32_t value) { spec->set_min_serving(value); },
+      "Minimum number of other instances that must answer while a node is out (default: the description's "
+      "min_serving)");
+  const Choices<v1::ReturnPolicy> returns = {{"stay", v1::RETURN_POLICY_STAY}, {"require", v1::RETURN_POLICY_REQUIRE}};
+  AddChoiceOption(start, "--return",
+                  "stay: an instance may stay on a spare node; require: the node must run one again (default: stay; "
+                  "require when a rollout changes an archive)",
+                  returns, [spec](auto policy) { spec->set_return_policy(policy); });
+}
+
+void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
+  AddDurationOption(start, "--lease",
+                    "Maximum time a node is held out of service, even if jettyfleet is down "
+                    "(default 2m, or twice the drain deadline if longer; 20s more for each other application that "
+                    "leaves with the node)",
+                    [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
+  AddDurationOption(start, "--drain-deadline",
+                    "Maximum time to wait for connections to close (default 20s, or longer with --drain-min and "
+                    "--drain-idle)",
+                    [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
+  AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
+                    [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
+  AddDurationOption(start, "--drain-idle", "Drain until the server has received no request for this long",
+                    [spec](absl::Duration value) { *spec->mutable_drain_idle() = ToProto(value); });
+  AddDurationOption(start, "--step-deadline",
+                    "Maximum time for any other step (default 1m; 5m if the node may be fenced; 10s more for each "
+                    "other application that leaves with the node)",
+                    [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
+  AddDurationOption(start, "--gate-deadline", "Maximum time to wait for a gate to open (default 30s)",
+                    [spec](absl::Duration value) { *spec->mutable_gate_deadline() = ToProto(value); });
+  AddDurationOption(start, "--change-timeout",
+                    "Maximum time for one change to the cluster, 30s to 3m (default 30s, longer if the DC is slow)",
+                    [spec](absl::Duration value) { *spec->mutable_change_timeout() = ToProto(value); });
+  AddDurationOption(start, "--baseline", "Traffic measured before each node (until 100 answers, at most 5s)",
+                    [spec](absl::Duration value) { *spec->mutable_baseline() = ToProto(value); });
+}
+
+void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
+  start.add_option_function<uint32_t>(
+      "--budget-failed", [spec](uint32_t value) { spec->mutable_budget()->set_failed_requests(value); },
+      "Failed requests allowed (default 0; in drills without warning, as many as are sent in 5s)");
+  start.add_option_function<uint32_t>(
+      "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
+      "Errors of real clients beyond what is usual, as HAProxy counts them (default: 20; not judged for failures "
+      "without warning)");
+  start.add_option_function<uint32_t>(
+      "--budget-lost",
+      [spec](uint32_t value) {
+        spec->mutable_budget()->set_lost_sessions(value);
+        spec->mutable_budget()->set_judge_sessions(true);
+      },
+      "Lost sessions allowed (default: no limit, only reported)");
+  start.add_option_function<uint32_t>(
+      "--budget-regressed",
+      [spec](uint32_t value) {
+        spec->mutable_budget()->set_regressed_sessions(value);
+        spec->mutable_budget()->set_judge_sessions(true);
+      },
+      "Regressed sessions allowed (default: no limit, only reported)");
+  AddDurationOption(start, "--budget-gap", "Maximum time without any answer (default: no limit)",
+                    [spec](absl::Duration value) {
+                      const int64_t gap_ms = absl::ToInt64Milliseconds(value);
+                      spec->mutable_budget()->set_longest_gap_ms(static_cast<uint32_t>(gap_ms));
+                    });
+  AddDurationOption(start, "--budget-p99",
+                    "Maximum 99th percentile of answer times while a node is out (default: no limit)",
+                    [spec](absl::Duration value) {
+                      const int64_t p99_ms = absl::ToInt64Milliseconds(value);
+                      spec->mutable_budget()->set_p99_ms(static_cast<uint32_t>(p99_ms));
+                    });
+}
+
+// The options that do not say what each node goes through.
+void AddVisitOptions(CLI::App& start, v1::DrillSpec* spec) {
+  AddGroup(start, "Which nodes", [&] { AddWhichNodes(start, spec); });
+  AddGroup(start, "Time limits", [&] { AddTimes(start, spec); });
+  AddGroup(start, "When to stop", [&] { AddBudget(start, spec); });
+}
+
+// The first is the rollout's own, and the others go with it.
+void SetArchives(const std::vector<std::string>& texts, v1::RolloutSpec* rollout) {
+  for (const std::string& text : texts) {
+    const std::string::size_type colon = text.find(':');
+    if (colon == std::string::npos || colon == 0 || colon + 1 == text.size()) {
+      throw CLI::ValidationError("--archive", "must be NAME:VERSION, such as app:1.4.2");
+    }
+    if (rollout->name().empty()) {
+      rollout->set_name(text.substr(0, colon));
+      rollout->set_version(text.substr(colon + 1));
+      continue;
+    }
+    v1::RolloutPart* const part = rollout->add_also();
+    part->set_name(text.substr(0, colon));
+    part->set_version(text.substr(colon + 1));
+  }
+}
+
+void SetTask(const std::string& name, v1::RolloutSpec* rollout) {
+  if (!IsTaskName(name)) throw CLI::ValidationError("--task", absl::StrCat("must be ", kTaskNameForm));
+  rollout->mutable_task()->set_name(name);
+}
+
+void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
+  CLI::Option* const archive =
+      command
+          .add_option_function<std::vector<std::string>>(
+              "--archive", [rollout](const std::vector<std::string>& texts) { SetArchives(texts, rollout); },
+              "NAME:VERSION of an archive or configuration that the coordinator keeps (jettyfleet archive list); "
+              "repeat it to deploy several together")
+          ->allow_extra_args(false);  // what follows may be the cluster
+  CLI::Option* const restart = command.add_flag_callback(
+      "--restart", [rollout] { rollout->set_restart_only(true); },
+      "Restart the instances one by one, without changing an archive");
+  CLI::Option* const task = command.add_option_function<std::string>(
+      "--task", [rollout](const std::string& name) { SetTask(name, rollout); },
+      "Run this program of /etc/jettyfleet/tasks.d on each node, with the cluster stopped there, such as os-update");
+  archive->excludes(restart)->excludes(task);
+  restart->excludes(task);
+  command.parse_complete_callback([rollout] {
+    if (rollout->has_task() && rollout->task().name().empty()) throw CLI::RequiredError("--task-limit: --task");
+    if (rollout->name().empty() && !rollout->restart_only() && !rollout->has_task()) {
+      throw CLI::RequiredError("--archive, --restart or --task");
+    }
+  });
+  const Choices<v1::RebootPolicy> reboots = {{"always", v1::REBOOT_POLICY_ALWAYS},
+                                             {"if-needed", v1::REBOOT_POLICY_IF_NEEDED},
+                                             {"never", v1::REBOOT_POLICY_NEVER}};
+  AddChoiceOption(command, "--reboot",
+                  "After the task, reboot the node: if-needed, always or never (default if-needed)", reboots,
+                  [rollout](auto policy) { rollout->mutable_task()->set_reboot(policy); })
+      ->needs(task);
+  AddDurationOption(
+      command, "--task-limit",
+      "Maximum time for the task on each node; the rollout fails after it, and the task goes on "
+      "(default 1h)",
+      [rollout](absl::Duration value) { *rollout->mutable_task()->mutable_time_limit() = ToProto(value); });
+  command
+      .add_option_function<std::string>(
+          "--target", [rollout](const std::string& text) { rollout->set_target(text); },
+          "Path at which the (first) archive or configuration is deployed; may be left out if the description says it")
+      ->excludes(restart);
+}
+
+void AddSlower(CLI::App& command, v1::DrillSpec* spec) {
+  command
+      .add_option_function<uint32_t>(
+          "--budget-slower", [spec](uint32_t percent) { spec->mutable_budget()->set_slower_percent(percent); },
+          "Maximum increase of a node's median response time after the update, in percent; 0 disables the check "
+          "(default 50)")
+      ->check(CLI::Range(0, 10'000));
+}
+
+void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
+  command
+      .add_option_function<uint32_t>(
+          "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
+          "Maximum number of clusters at a time (default 10); never more than may still fail")
+      ->check(CLI::Range(1, 1000));
+  command
+      .add_option_function<uint32_t>(
+          "--max-failed", [spec](uint32_t clusters) { spec->set_max_failed(clusters); },
+          "Start no further clusters after this many have failed (default 1)")
+      ->check(CLI::Range(1, 10'000));
+}
+
+void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
+  command
+      .add_option_function<std::vector<std::string>>(
+          "--waves",
+          [spec](const std::vector<std::string>& waves) { spec->mutable_waves()->Assign(waves.begin(), waves.end()); },
+          "Waves of clusters: cumulative numbers or shares (1,10%,100%), or labels (ring=early). Each wave starts "
+          "when the previous one has passed. Without -l, applies to all clusters")
+      ->delimiter(',')
+      ->allow_extra_args(false);
+  AddDurationOption(command, "--wave-bake", "Time a wave's clusters must stay healthy before the next wave (default 0)",
+                    [spec](absl::Duration value) { *spec->mutable_bake() = ToProto(value); });
+  command.add_flag_callback(
+      "--take-back", [spec] { spec->set_take_back(true); },
+      "When failures stop the rollout, also roll back the clusters that had passed");
+}
+
+}  // namespace
+
+CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
+                               std::function<void(absl::Duration)> set) {
+  return app
+      .add_option_function<std::string>(
+          name,
+          [name = std::string(name), set = std::move(set)](const std::string& text) {
+            const absl::StatusOr<absl::Duration> duration = ParseShortDuration(text);
+            if (!duration.ok()) throw CLI::ValidationError(name, std::string(duration.status().message()));
+            if (*duration > absl::Hours(24)) throw CLI::ValidationError(name, "longer than a day");
+            set(*duration);
+          },
+          what)
+      ->type_name("DURATION");
+}
+
+void AddDrillOptions(CLI::App& start, Arguments* arguments) {
+  AddScenario(start, &arguments->drill, &arguments->other_scenario);
+  AddVisitOptions(start, &arguments->drill);
+  AddGroup(start, kManyClusters, [&] { AddWaveOptions(start, &arguments->fleet); });
+}
+
+void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
+  v1::DrillSpec* const spec = &arguments->rollout;
+  spec->set_scenario(v1::SCENARIO_ROLLOUT);
+  AddWhat(command, spec->mutable_rollout());
+  command
+      .add_option_function<std::vector<std::string>>(
+          "--canary",
+          [spec](const std::vector<std::string>& nodes) {
+            uint32_t count = 0;
+            if (nodes.size() == 1 && absl::SimpleAtoi(nodes.front(), &count)) {
+              if (count == 0) throw CLI::ValidationError("--canary", "0 canaries: leave it out");
+              return spec->mutable_rollout()->set_canary_count(count);
+            }
+            for (const std::string& node : nodes) spec->mutable_rollout()->add_canary_nodes(node);
+          },
+          "Node to update first; may be repeated. Or a number: update that many first, in the usual order")
+      ->delimiter(',')
+      ->allow_extra_args(false);  // what follows may be the cluster
+  command.add_flag_callback(
+      "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
+      "Pause when the canaries serve, until `rollout resume` or `rollout abort`");
+  command
+      .add_option_function<uint32_t>(
+          "--max-unavailable", [spec](uint32_t nodes) { spec->mutable_rollout()->set_max_unavailable(nodes); },
+          "Maximum number of nodes out of service at once, after the canaries; min_serving and quorum still apply "
+          "(default 1)")
+      ->check(CLI::Range(1, 16));
+  AddDurationOption(command, "--bake", "Time each node is watched before the next one (default 10s)",
+                    [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
+  const Choices<v1::OnFailure> ways = {
+      {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
+  AddChoiceOption(command, "--on-failure",
+                  "rollback: restore the previous archive on all changed nodes (default); pause: keep the changes "
+                  "until `rollout resume` or `rollout rollback`; stop: keep the changes and end (default with --task)",
+                  ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
+  command.add_option_function<uint64_t>(
+      "--rate", [spec](uint64_t value) { spec->mutable_rollout()->set_bytes_per_second(value); },
+      "Maximum download rate of each node, in bytes per second (default: no limit)");
+  AddVisitOptions(command, spec);
+  AddGroup(command, "When to stop", [&] { AddSlower(command, spec); });
+  AddGroup(command, kManyClusters, [&] { AddWaveOptions(command, &arguments->fleet); });
+  AddGroup(command, kManyClusters, [&] { AddRolloutWaveOptions(command, &arguments->fleet); });
+}
+
+}  // namespace jettyfleet
