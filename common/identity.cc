@@ -93,19 +93,9 @@ absl::StatusOr<Identity> ParseIdentity(absl::string_view uri) {
 
 absl::StatusOr<std::string> FormatIdentity(const Identity& identity) {
   if (absl::Status fields = CheckFields(identity); !fields.ok()) return fields;
-  switch (identity.role) {
-    case Role::kNone:
-      break;
-    case Role::kCoordinator:
-      return absl::StrCat(kScheme, identity.fleet, "/coordinator");
-    case Role::kAgent:
-      return absl::StrCat(kScheme, identity.fleet, "/cluster/", identity.cluster, "/agent/", identity.name);
-    case Role::kLb:
-    case Role::kOperator:
-    case Role::kViewer:
-      return absl::StrCat(kScheme, identity.fleet, "/", RoleName(identity.role), "/", identity.name);
-  }
-  return absl::InvalidArgumentError("an identity needs a role");
+  // CheckFields has seen to it that only agents have a cluster, and that only the coordinator has no name.
+  return absl::StrCat(kScheme, identity.fleet, identity.cluster.empty() ? "" : "/cluster/", identity.cluster, "/",
+                      RoleName(identity.role), identity.name.empty() ? "" : "/", identity.name);
 }
 
 absl::string_view RoleName(Role role) {

@@ -4,6 +4,8 @@
 #include <openssl/pem.h>
 
 #include <algorithm>
+#include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/strings/ascii.h"
@@ -66,23 +68,32 @@ bool AddExtension(X509* certificate, X509* issuer, int nid, const std::string& v
   return extension != nullptr && X509_add_ext(certificate, extension.get(), -1) == 1;
 }
 
-// A certificate for `key` with everything but its issuer's name, extensions and signature.
-absl::StatusOr<X509Ptr> Unsigned(EVP_PKEY* key, const std::string& common_name, const Validity& validity) {
-  X509Ptr certificate(X509_new());
+// By their NID, with values as OpenSSL's configuration has them.
+using Extensions = std::vector<std::pair<int, std::string>>;
+
+// A new key and its certificate. Without an `issuer` it is an authority's, and signs itself.
+absl::StatusOr<CertifiedKey> Certify(const std::string& common_name, const Validity& validity,
+                                     const Extensions& extensions, X509* issuer = nullptr,
+                                     EVP_PKEY* issuer_key = nullptr) {
+  const KeyPtr key(EVP_EC_gen("P-256"));
+  if (key == nullptr) return OpensslError("make a key");
+  const X509Ptr certificate(X509_new());
   if (certificate == nullptr || X509_set_version(certificate.get(), X509_VERSION_3) != 1 ||
       !SetRandomSerial(certificate.get()) || !SetValidity(certificate.get(), validity) ||
-      !SetSubject(certificate.get(), common_name) || X509_set_pubkey(certificate.get(), key) != 1) {
+      !SetSubject(certificate.get(), common_name) || X509_set_pubkey(certificate.get(), key.get()) != 1) {
     return OpensslError("make a certificate");
   }
-  return certificate;
-}
-
-absl::Status Sign(X509* certificate, X509* issuer, EVP_PKEY* issuer_key) {
-  if (X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) != 1 ||
-      X509_sign(certificate, issuer_key, EVP_sha256()) == 0) {
+  const bool is_authority = issuer == nullptr;
+  X509* const signer = is_authority ? certificate.get() : issuer;
+  for (const auto& [nid, value] : extensions) {
+    if (AddExtension(certificate.get(), signer, nid, value)) continue;
+    return OpensslError(is_authority ? "make an authority" : "make a certificate");
+  }
+  if (X509_set_issuer_name(certificate.get(), X509_get_subject_name(signer)) != 1 ||
+      X509_sign(certificate.get(), is_authority ? key.get() : issuer_key, EVP_sha256()) == 0) {
     return OpensslError("sign a certificate");
   }
-  return absl::OkStatus();
+  return ToPem(certificate.get(), key.get());
 }
 
 // RFC 5280 limits a common name to 64 characters; identities are in the URI, so this one is only for people.
@@ -113,21 +124,13 @@ absl::StatusOr<CertifiedKey> IssueFor(const CertifiedKey& authority, const std::
   if (!issuer.ok()) return issuer.status();
   const absl::StatusOr<KeyPtr> issuer_key = ParseKey(authority.key_pem);
   if (!issuer_key.ok()) return issuer_key.status();
-  const KeyPtr key(EVP_EC_gen("P-256"));
-  if (key == nullptr) return OpensslError("make a key");
-  const absl::StatusOr<X509Ptr> made = Unsigned(key.get(), common_name, validity);
-  if (!made.ok()) return made.status();
-  X509* const certificate = made->get();
-  if (!AddExtension(certificate, issuer->get(), NID_basic_constraints, "critical,CA:FALSE") ||
-      !AddExtension(certificate, issuer->get(), NID_key_usage, "critical,digitalSignature") ||
-      !AddExtension(certificate, issuer->get(), NID_ext_key_usage, usage) ||
-      !AddExtension(certificate, issuer->get(), NID_subject_key_identifier, "hash") ||
-      !AddExtension(certificate, issuer->get(), NID_authority_key_identifier, "keyid:always") ||
-      !AddExtension(certificate, issuer->get(), NID_subject_alt_name, names)) {
-    return OpensslError("make a certificate");
-  }
-  if (absl::Status done = Sign(certificate, issuer->get(), issuer_key->get()); !done.ok()) return done;
-  return ToPem(certificate, key.get());
+  const Extensions extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
+                                 {NID_key_usage, "critical,digitalSignature"},
+                                 {NID_ext_key_usage, usage},
+                                 {NID_subject_key_identifier, "hash"},
+                                 {NID_authority_key_identifier, "keyid:always"},
+                                 {NID_subject_alt_name, names}};
+  return Certify(common_name, validity, extensions, issuer->get(), issuer_key->get());
 }
 
 }  // namespace
@@ -141,20 +144,12 @@ absl::StatusOr<Validity> ValidForDays(absl::Time now, int days) {
 
 absl::StatusOr<CertifiedKey> MakeAuthority(const std::string& fleet, const Validity& validity) {
   if (absl::Status name = CheckFleetName(fleet); !name.ok()) return name;
-  const KeyPtr key(EVP_EC_gen("P-256"));
-  if (key == nullptr) return OpensslError("make a key");
-  const absl::StatusOr<X509Ptr> made = Unsigned(key.get(), "jettyfleet authority", validity);
-  if (!made.ok()) return made.status();
-  X509* const certificate = made->get();
-  if (!AddExtension(certificate, certificate, NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
-      !AddExtension(certificate, certificate, NID_key_usage, "critical,keyCertSign,cRLSign") ||
-      !AddExtension(certificate, certificate, NID_subject_key_identifier, "hash") ||
-      !AddExtension(certificate, certificate, NID_subject_alt_name, absl::StrCat("URI:", kScheme, fleet)) ||
-      !AddExtension(certificate, certificate, NID_name_constraints, absl::StrCat("critical,permitted;URI:", fleet))) {
-    return OpensslError("make an authority");
-  }
-  if (absl::Status done = Sign(certificate, certificate, key.get()); !done.ok()) return done;
-  return ToPem(certificate, key.get());
+  return Certify("jettyfleet authority", validity,
+                 {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                  {NID_key_usage, "critical,keyCertSign,cRLSign"},
+                  {NID_subject_key_identifier, "hash"},
+                  {NID_subject_alt_name, absl::StrCat("URI:", kScheme, fleet)},
+                  {NID_name_constraints, absl::StrCat("critical,permitted;URI:", fleet)}});
 }
 
 absl::StatusOr<std::string> FleetOf(absl::string_view ca_certificate_pem) {
