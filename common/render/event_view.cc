@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/actions.h"
+#include "common/haproxy/server_state.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/render/operation_views.h"
@@ -40,13 +41,6 @@ absl::string_view CauseName(v1::StopRequested::Cause cause) {
     default:
       return "for an unknown cause";
   }
-}
-
-std::string AdminStateName(v1::LbServerFact::AdminState state) {
-  if (state == v1::LbServerFact::ADMIN_STATE_READY) return "ready";
-  if (state == v1::LbServerFact::ADMIN_STATE_DRAIN) return "drain";
-  if (state == v1::LbServerFact::ADMIN_STATE_MAINT) return "maint";
-  return "unknown";
 }
 
 std::string WeightWords(const v1::SetLbWeight& set) {
@@ -88,7 +82,7 @@ std::string ActionWords(const v1::Action& action) {
       return absl::StrCat("remove ", action.remove_cib_lease().lease_id());
     case v1::Action::kSetLbServer:
       return absl::StrCat("set ", action.set_lb_server().backend(), "/", action.set_lb_server().server(), " to ",
-                          AdminStateName(action.set_lb_server().state()));
+                          AdminWord(action.set_lb_server().state()));
     case v1::Action::kCreateResource:
       return absl::StrCat("create resource ", action.create_resource().name());
     case v1::Action::kCloneResource:

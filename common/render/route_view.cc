@@ -1,11 +1,11 @@
-#include "common/render/fleet_views.h"
-
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/check_port.h"
+#include "common/haproxy/server_state.h"
+#include "common/render/fleet_views.h"
 #include "common/render/text.h"
 
 namespace jettyfleet {
@@ -34,16 +34,9 @@ Cell NodeCell(const v1::RouteNode& node) {
 }
 
 Cell StateCell(const v1::LbServerFact& fact) {
-  switch (fact.admin_state()) {
-    case v1::LbServerFact::ADMIN_STATE_READY:
-      return {"ready", Tone::kGood};
-    case v1::LbServerFact::ADMIN_STATE_DRAIN:
-      return {"drain", Tone::kBad};
-    case v1::LbServerFact::ADMIN_STATE_MAINT:
-      return {"maint", Tone::kBad};
-    default:
-      return kNotKnown;
-  }
+  const std::string word = AdminWord(fact.admin_state());
+  if (word == "unknown") return kNotKnown;
+  return {word, fact.admin_state() == v1::LbServerFact::ADMIN_STATE_READY ? Tone::kGood : Tone::kBad};
 }
 
 std::string WeightText(const v1::LbServerFact& fact) {

@@ -44,16 +44,12 @@ std::map<uint32_t, WaveCount> CountWaves(const v1::FleetOperation& operation) {
 std::string WaveTable(const v1::FleetOperation& operation, bool colour) {
   Table table({{"WAVE"}, {"CLUSTERS"}, {"PASSED"}, {"FAILED"}, {"RUNNING"}, {"WAITING"}});
   for (auto& [number, wave] : CountWaves(operation)) {
-    const auto count = [&counts = wave.by_state](const char* state) {
-      const auto found = counts.find(state);
-      return found == counts.end() ? 0 : found->second;
-    };
     table.AddRow({{absl::StrCat(number, " of ", operation.waves())},
                   {absl::StrCat(wave.clusters)},
-                  {absl::StrCat(count("PASSED"))},
-                  BadCount(count("FAILED")),
-                  {absl::StrCat(count("running"))},
-                  {absl::StrCat(count("waiting"))}});
+                  {absl::StrCat(wave.by_state["PASSED"])},
+                  BadCount(wave.by_state["FAILED"]),
+                  {absl::StrCat(wave.by_state["running"])},
+                  {absl::StrCat(wave.by_state["waiting"])}});
   }
   return table.Render(colour, kIndent);
 }

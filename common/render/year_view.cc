@@ -61,7 +61,7 @@ Part Drills(const v1::YearReport& report) {
                     {std::string(ScenarioName(drills.scenario()))},
                     passed ? Cell{Day(drills.last_passed_at())} : Cell{"never", Tone::kBad},
                     {absl::StrCat(drills.passed())},
-                    {absl::StrCat(drills.failed()), drills.failed() > 0 ? Tone::kBad : Tone::kPlain},
+                    BadCount(drills.failed()),
                     ReturnCell(drills),
                     ObjectiveCell(drills)});
     }
@@ -78,14 +78,13 @@ Part NeverDrilled(const v1::YearReport& report) {
   return {"Never drilled", "", std::move(table), "None: every cluster was drilled."};
 }
 
-using Operations =
-    std::function<const google::protobuf::RepeatedPtrField<v1::OperationSummary>&(const v1::ClusterYear&)>;
+using Operations = const google::protobuf::RepeatedPtrField<v1::OperationSummary>& (v1::ClusterYear::*)() const;
 
-Table OperationsOf(const v1::YearReport& report, const char* last_title, const Operations& of,
+Table OperationsOf(const v1::YearReport& report, const char* last_title, Operations of,
                    const std::function<Cell(const v1::OperationSummary&)>& last) {
   Table table({{"CLUSTER"}, {"WHEN"}, {"OPERATION"}, {"RESULT"}, {"NODES"}, {last_title}});
   for (const v1::ClusterYear& year : report.clusters()) {
-    for (const v1::OperationSummary& operation : of(year)) {
+    for (const v1::OperationSummary& operation : (year.*of)()) {
       table.AddRow({{year.cluster()},
                     {DateTimeText(operation.began_at())},
                     {absl::StrCat(operation.what(), " (", operation.id(), ")")},
@@ -98,31 +97,22 @@ Table OperationsOf(const v1::YearReport& report, const char* last_title, const O
 }
 
 std::vector<Part> PartsOf(const v1::YearReport& report) {
-  std::vector<Part> parts;
-  parts.push_back(Drills(report));
-  parts.push_back(NeverDrilled(report));
-  parts.push_back(
-      {"Patch nights", "",
-       OperationsOf(
-           report, "FAILED REQUESTS", [](const v1::ClusterYear& year) -> auto& { return year.patch_nights(); },
-           [](const v1::OperationSummary& night) {
-             return Cell{absl::StrCat(night.failures(), " of ", night.requests())};
-           }),
-       "None."});
-  parts.push_back({"What failed, and what took it back", "",
-                   OperationsOf(
-                       report, "REASON", [](const v1::ClusterYear& year) -> auto& { return year.failures(); },
-                       [](const v1::OperationSummary& failed) {
-                         return Cell{failed.rolls_back().empty() ? failed.reason()
-                                                                 : absl::StrCat("took back ", failed.rolls_back())};
-                       }),
-                   "Nothing."});
-  parts.push_back({"Consent to fencing", "Nodes might have been fenced during these.",
-                   OperationsOf(
-                       report, "CONSENT OF", [](const v1::ClusterYear& year) -> auto& { return year.with_fencing(); },
-                       [](const v1::OperationSummary& operation) { return Cell{operation.fencing_by()}; }),
-                   "None: no drill allowed fencing."});
-  return parts;
+  const auto failed_requests = [](const v1::OperationSummary& night) {
+    return Cell{absl::StrCat(night.failures(), " of ", night.requests())};
+  };
+  const auto reason = [](const v1::OperationSummary& failed) {
+    return Cell{failed.rolls_back().empty() ? failed.reason() : absl::StrCat("took back ", failed.rolls_back())};
+  };
+  const auto consent = [](const v1::OperationSummary& operation) { return Cell{operation.fencing_by()}; };
+  return {
+      Drills(report),
+      NeverDrilled(report),
+      {"Patch nights", "", OperationsOf(report, "FAILED REQUESTS", &v1::ClusterYear::patch_nights, failed_requests),
+       "None."},
+      {"What failed, and what took it back", "", OperationsOf(report, "REASON", &v1::ClusterYear::failures, reason),
+       "Nothing."},
+      {"Consent to fencing", "Nodes might have been fenced during these.",
+       OperationsOf(report, "CONSENT OF", &v1::ClusterYear::with_fencing, consent), "None: no drill allowed fencing."}};
 }
 
 std::string Title(const v1::YearReport& report) {
@@ -155,11 +145,10 @@ std::string RenderYear(const v1::YearReport& report, bool colour) {
 std::string RenderYearHtml(const v1::YearReport& report) {
   std::string content = HtmlList(UnknownLines(report), "bad");
   for (const Part& part : PartsOf(report)) {
-    absl::StrAppend(
-        &content, "<section><h2>", HtmlText(part.title), "</h2>\n",
-        part.about.empty() || part.table.empty() ? "" : absl::StrCat("<p>", HtmlText(part.about), "</p>\n"),
-        part.table.empty() ? absl::StrCat("<p>", HtmlText(part.none), "</p>\n") : HtmlTable(part.table, part.title),
-        "</section>\n");
+    const std::string text = part.table.empty() ? part.none : part.about;
+    const std::string paragraph = text.empty() ? "" : absl::StrCat("<p>", HtmlText(text), "</p>\n");
+    content +=
+        HtmlSection(HtmlText(part.title), paragraph + (part.table.empty() ? "" : HtmlTable(part.table, part.title)));
   }
   return absl::StrCat(
       "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
