@@ -105,10 +105,8 @@ MaybeProblem CheckAlerts(const v1::AlertsDescription& alerts);
 // Regular expressions in a description.
 
 // Pure. It compiles with the options that those who use it have: RE2, Latin-1, at most 1 MiB; at most 256 bytes long.
-MaybeProblem CheckPattern(std::string path, const std::string& pattern);
-
-// The same, with exactly one group.
-MaybeProblem CheckPatternWithGroup(std::string path, const std::string& pattern);
+// An empty one is not given, and no problem. `with_group`: it must have exactly one group.
+MaybeProblem CheckPattern(std::string path, const std::string& pattern, bool with_group = false);
 
 // What a description may say of single checks.
 

@@ -19,21 +19,6 @@ constexpr int kMostPatterns = 64;
 constexpr std::size_t kLongestPattern = 256;
 constexpr int64_t kPatternMemoryBytes = 1 << 20;
 
-MaybeProblem Check(std::string path, const std::string& pattern, bool with_group) {
-  if (pattern.size() > kLongestPattern) {
-    return ProblemAt(std::move(path), absl::StrCat("longer than ", kLongestPattern, " bytes"));
-  }
-  RE2::Options options(RE2::Latin1);
-  options.set_log_errors(false);
-  options.set_max_mem(kPatternMemoryBytes);
-  const RE2 compiled(pattern, options);
-  if (!compiled.ok()) {
-    return ProblemAt(std::move(path), absl::StrCat("is not a regular expression (RE2): ", compiled.error()));
-  }
-  if (!with_group || compiled.NumberOfCapturingGroups() == 1) return std::nullopt;
-  return ProblemAt(std::move(path), "must have exactly one group ( ) around what is looked for");
-}
-
 constexpr int kMostOverrides = 128;
 constexpr std::size_t kLongestId = 63;
 
@@ -61,12 +46,20 @@ MaybeProblem CheckIdentity(const std::string& path, const v1::IdentityDescriptio
   return std::nullopt;
 }
 
-MaybeProblem CheckPattern(std::string path, const std::string& pattern) {
-  return Check(std::move(path), pattern, false);
-}
-
-MaybeProblem CheckPatternWithGroup(std::string path, const std::string& pattern) {
-  return Check(std::move(path), pattern, true);
+MaybeProblem CheckPattern(std::string path, const std::string& pattern, bool with_group) {
+  if (pattern.empty()) return std::nullopt;
+  if (pattern.size() > kLongestPattern) {
+    return ProblemAt(std::move(path), absl::StrCat("longer than ", kLongestPattern, " bytes"));
+  }
+  RE2::Options options(RE2::Latin1);
+  options.set_log_errors(false);
+  options.set_max_mem(kPatternMemoryBytes);
+  const RE2 compiled(pattern, options);
+  if (!compiled.ok()) {
+    return ProblemAt(std::move(path), absl::StrCat("is not a regular expression (RE2): ", compiled.error()));
+  }
+  if (!with_group || compiled.NumberOfCapturingGroups() == 1) return std::nullopt;
+  return ProblemAt(std::move(path), "must have exactly one group ( ) around what is looked for");
 }
 
 MaybeProblem CheckOverrides(const v1::ClusterDescription& description) {

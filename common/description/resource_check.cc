@@ -135,8 +135,7 @@ MaybeProblem CheckHealth(const std::string& path, const v1::ResourceDescription&
     if (!health.tls()) return ProblemAt(certificate, "is shown by TLS only; give health.tls: true as well");
   }
   if (MaybeProblem bad = CheckPattern(Within(path, "body"), health.body())) return bad;
-  if (health.version().empty()) return std::nullopt;
-  return CheckPatternWithGroup(Within(path, "version"), health.version());
+  return CheckPattern(Within(path, "version"), health.version(), /*with_group=*/true);
 }
 
 MaybeProblem CheckInstances(const std::string& path, const v1::ResourceDescription& resource, uint32_t nodes) {

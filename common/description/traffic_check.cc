@@ -1,15 +1,13 @@
-#include "common/description/checks.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
-#include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
+#include "common/description/checks.h"
 
 namespace jettyfleet {
 namespace {
@@ -35,11 +33,6 @@ MaybeProblem CheckUrl(const std::string& path, absl::string_view url, absl::stri
   return std::nullopt;
 }
 
-// None is given: what it would find is not judged.
-MaybeProblem CheckOptionalPattern(std::string path, const std::string& pattern) {
-  return pattern.empty() ? std::nullopt : CheckPatternWithGroup(std::move(path), pattern);
-}
-
 MaybeProblem CheckAuthorities(const std::string& path, const v1::TrafficDescription& traffic) {
   const std::string& file = traffic.authorities();
   if (file.empty()) return std::nullopt;
@@ -58,8 +51,9 @@ MaybeProblem CheckTrafficFields(const std::string& path, const v1::TrafficDescri
     return bad;
   }
   if (MaybeProblem bad = CheckAuthorities(Within(path, "authorities"), traffic)) return bad;
-  if (MaybeProblem bad = CheckOptionalPattern(Within(path, "counter_pattern"), traffic.counter_pattern())) return bad;
-  return CheckOptionalPattern(Within(path, "node_pattern"), traffic.node_pattern());
+  const std::string counter = Within(path, "counter_pattern");
+  if (MaybeProblem bad = CheckPattern(counter, traffic.counter_pattern(), /*with_group=*/true)) return bad;
+  return CheckPattern(Within(path, "node_pattern"), traffic.node_pattern(), /*with_group=*/true);
 }
 
 MaybeProblem CheckAlerts(const v1::AlertsDescription& alerts) {
