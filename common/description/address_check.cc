@@ -1,5 +1,3 @@
-#include "common/description/checks.h"
-
 #include <arpa/inet.h>
 #include <netinet/in.h>
 
@@ -10,12 +8,14 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "common/description/checks.h"
 
 namespace jettyfleet {
 namespace {
@@ -48,21 +48,16 @@ bool IsHostName(absl::string_view text) {
 bool IsHost(const std::string& text) { return IsUsableIp(text) || IsHostName(text); }
 
 MaybeProblem CheckAddresses(const v1::ClusterDescription& description) {
-  if (description.addresses().size() > kMostAddresses) {
-    return ProblemAt("addresses", absl::StrCat("more than ", kMostAddresses, " nodes"));
-  }
+  if (MaybeProblem bad = CheckCount("addresses", description.addresses().size(), kMostAddresses, "nodes")) return bad;
   const std::map<std::string, std::string> addresses(description.addresses().begin(), description.addresses().end());
   std::map<std::string, std::string> owners;
   for (const auto& [node, address] : addresses) {
     const std::string path = Within("addresses", node);
     if (MaybeProblem bad = CheckName(path, node)) return bad;
-    const bool known =
-        description.nodes_size() == 0 ||
-        std::find(description.nodes().begin(), description.nodes().end(), node) != description.nodes().end();
-    if (!known) {
+    if (!description.nodes().empty() && !absl::c_linear_search(description.nodes(), node)) {
       return ProblemAt(path, absl::StrCat(node, " is not among the cluster's nodes; add it there or remove it here"));
     }
-    if (!IsUsableIp(address) && !IsHostName(address)) {
+    if (!IsHost(address)) {
       return ProblemAt(path,
                        "must be an IPv4 address, an IPv6 address without brackets, or a host name; without a port");
     }

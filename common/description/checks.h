@@ -42,6 +42,8 @@ bool PrintableWithoutSpaces(absl::string_view text);
 // A cluster, node or host (common/identity).
 MaybeProblem CheckName(const std::string& path, absl::string_view name);
 MaybeProblem CheckRange(std::string path, uint64_t value, uint64_t least, uint64_t most);
+// At most `most` of them; `things` is what they are called.
+MaybeProblem CheckCount(std::string path, std::size_t count, std::size_t most, absl::string_view things);
 // In range, and a multiple of `step`.
 MaybeProblem CheckDuration(std::string path, const google::protobuf::Duration& duration, absl::Duration least,
                            absl::Duration most, absl::Duration step);

@@ -40,6 +40,11 @@ MaybeProblem CheckRange(std::string path, uint64_t value, uint64_t least, uint64
   return ProblemAt(std::move(path), absl::StrCat(value, " is out of range; give ", least, " to ", most));
 }
 
+MaybeProblem CheckCount(std::string path, std::size_t count, std::size_t most, absl::string_view things) {
+  if (count <= most) return std::nullopt;
+  return ProblemAt(std::move(path), absl::StrCat("more than ", most, " ", things));
+}
+
 MaybeProblem CheckDuration(std::string path, const google::protobuf::Duration& duration, absl::Duration least,
                            absl::Duration most, absl::Duration step) {
   const absl::Duration value = FromProto(duration);

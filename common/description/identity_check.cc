@@ -31,9 +31,7 @@ MaybeProblem CheckIdentity(const std::string& path, const v1::IdentityDescriptio
   if (MaybeProblem bad = CheckPathList(Within(path, "archives"), identity.archives())) return bad;
   if (MaybeProblem bad = CheckPathList(Within(path, "configuration"), identity.configuration())) return bad;
   const std::string may_differ = Within(path, "may_differ");
-  if (identity.may_differ_size() > kMostPatterns) {
-    return ProblemAt(may_differ, absl::StrCat("more than ", kMostPatterns, " patterns"));
-  }
+  if (MaybeProblem bad = CheckCount(may_differ, identity.may_differ_size(), kMostPatterns, "patterns")) return bad;
   std::set<std::string> seen;
   for (int i = 0; i < identity.may_differ_size(); ++i) {
     const std::string& pattern = identity.may_differ(i);
@@ -63,9 +61,7 @@ MaybeProblem CheckPattern(std::string path, const std::string& pattern, bool wit
 }
 
 MaybeProblem CheckOverrides(const v1::ClusterDescription& description) {
-  if (description.checks_size() > kMostOverrides) {
-    return ProblemAt("checks", absl::StrCat("more than ", kMostOverrides, " checks"));
-  }
+  if (MaybeProblem bad = CheckCount("checks", description.checks_size(), kMostOverrides, "checks")) return bad;
   std::set<std::string> seen;
   for (int i = 0; i < description.checks_size(); ++i) {
     const v1::CheckOverride& override_ = description.checks(i);

@@ -114,7 +114,7 @@ MaybeProblem CheckCookie(const std::string& path, const Sessions& sessions) {
 }  // namespace
 
 MaybeProblem CheckPathList(const std::string& path, const google::protobuf::RepeatedPtrField<std::string>& paths) {
-  if (paths.size() > kMostPaths) return ProblemAt(path, absl::StrCat("more than ", kMostPaths, " paths"));
+  if (MaybeProblem bad = CheckCount(path, paths.size(), kMostPaths, "paths")) return bad;
   std::set<std::string> seen;
   for (int i = 0; i < paths.size(); ++i) {
     if (MaybeProblem bad = CheckDirectory(Item(path, i), paths[i])) return bad;

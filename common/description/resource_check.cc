@@ -47,19 +47,21 @@ MaybeProblem CheckUnit(const std::string& path, absl::string_view unit) {
   return ProblemAt(path, "must be the name of a systemd service such as jetty9 or jetty@blue, or auto");
 }
 
+// Whole seconds, from one to `most`. One that is not given is no problem.
+MaybeProblem CheckSeconds(const std::string& path, bool given, const google::protobuf::Duration& time,
+                          absl::Duration most = absl::Hours(24)) {
+  return given ? CheckDuration(path, time, absl::Seconds(1), most, absl::Seconds(1)) : std::nullopt;
+}
+
 MaybeProblem CheckOperations(const std::string& path, const v1::ResourceDescription& resource) {
-  const auto check = [&path](absl::string_view key, const google::protobuf::Duration& duration) {
-    return CheckDuration(Within(path, key), duration, absl::Seconds(1), absl::Hours(1), absl::Seconds(1));
+  const auto check = [&path](absl::string_view key, bool given, const google::protobuf::Duration& duration) {
+    return CheckSeconds(Within(path, key), given, duration, absl::Hours(1));
   };
-  if (resource.has_start_timeout()) {
-    if (MaybeProblem bad = check("start.timeout", resource.start_timeout())) return bad;
-  }
-  if (resource.has_stop_timeout()) {
-    if (MaybeProblem bad = check("stop.timeout", resource.stop_timeout())) return bad;
-  }
-  if (MaybeProblem bad = check("monitor.interval", resource.monitor_interval())) return bad;
-  if (resource.has_monitor_timeout()) {
-    if (MaybeProblem bad = check("monitor.timeout", resource.monitor_timeout())) return bad;
+  if (MaybeProblem bad = check("start.timeout", resource.has_start_timeout(), resource.start_timeout())) return bad;
+  if (MaybeProblem bad = check("stop.timeout", resource.has_stop_timeout(), resource.stop_timeout())) return bad;
+  if (MaybeProblem bad = check("monitor.interval", /*given=*/true, resource.monitor_interval())) return bad;
+  if (MaybeProblem bad = check("monitor.timeout", resource.has_monitor_timeout(), resource.monitor_timeout())) {
+    return bad;
   }
   if (resource.on_fail().empty() || IsOnFail(resource.on_fail())) return std::nullopt;
   return ProblemAt(Within(path, "monitor.on_fail"), absl::StrCat("must be one of ", absl::StrJoin(kOnFail, ", "),
@@ -68,7 +70,7 @@ MaybeProblem CheckOperations(const std::string& path, const v1::ResourceDescript
 
 MaybeProblem CheckPorts(const std::string& path, const v1::ResourceDescription& resource) {
   if (resource.ports_size() == 0) return ProblemAt(path, "is empty; name the ports that the unit binds");
-  if (resource.ports_size() > kMostPorts) return ProblemAt(path, absl::StrCat("more than ", kMostPorts, " ports"));
+  if (MaybeProblem bad = CheckCount(path, resource.ports_size(), kMostPorts, "ports")) return bad;
   std::set<uint32_t> seen;
   for (int i = 0; i < resource.ports_size(); ++i) {
     if (MaybeProblem bad = CheckRange(Item(path, i), resource.ports(i), 1, 65535)) return bad;
@@ -91,7 +93,7 @@ MaybeProblem CheckHealthHost(const std::string& path, const std::string& text) {
 }
 
 MaybeProblem CheckHeaders(const std::string& path, const google::protobuf::Map<std::string, std::string>& headers) {
-  if (headers.size() > kMostHeaders) return ProblemAt(path, absl::StrCat("more than ", kMostHeaders, " headers"));
+  if (MaybeProblem bad = CheckCount(path, headers.size(), kMostHeaders, "headers")) return bad;
   for (const auto& [name, value] : headers) {
     const bool good = !name.empty() && OnlyAlnumAnd("-_", name) && name.size() + value.size() <= kLongestText &&
                       std::all_of(value.begin(), value.end(), absl::ascii_isprint);
@@ -173,9 +175,8 @@ MaybeProblem CheckRecover(const std::string& path, const v1::ResourceDescription
 
 // Each name belongs to one folder, and each folder to one name.
 MaybeProblem CheckConfiguration(const std::string& path, const v1::ResourceDescription& resource) {
-  if (resource.configuration().size() > kMostConfigurations) {
-    return ProblemAt(path, absl::StrCat("more than ", kMostConfigurations, " configurations"));
-  }
+  if (MaybeProblem bad = CheckCount(path, resource.configuration().size(), kMostConfigurations, "configurations"))
+    return bad;
   const std::map<std::string, std::string> sorted(resource.configuration().begin(), resource.configuration().end());
   std::set<std::string> folders;
   for (const auto& [name, folder] : sorted) {
@@ -209,10 +210,7 @@ MaybeProblem CheckResource(const std::string& path, const v1::ResourceDescriptio
     const v1::ReadyForNext& next = resource.ready_for_next();
     const std::string key = Within(path, "ready_for_next");
     if (MaybeProblem bad = CheckUrlPath(Within(key, "path"), next.path())) return bad;
-    if (MaybeProblem bad =
-            CheckDuration(Within(key, "within"), next.within(), absl::Seconds(1), absl::Hours(24), absl::Seconds(1))) {
-      return bad;
-    }
+    if (MaybeProblem bad = CheckSeconds(Within(key, "within"), /*given=*/true, next.within())) return bad;
   }
   if (MaybeProblem bad = CheckInstances(path, resource, static_cast<uint32_t>(nodes))) return bad;
   if (resource.migration_threshold() != 0) {
@@ -221,12 +219,8 @@ MaybeProblem CheckResource(const std::string& path, const v1::ResourceDescriptio
       return bad;
     }
   }
-  if (resource.has_failure_timeout()) {
-    if (MaybeProblem bad = CheckDuration(Within(path, "failure_timeout"), resource.failure_timeout(), absl::Seconds(1),
-                                         absl::Hours(24), absl::Seconds(1))) {
-      return bad;
-    }
-  }
+  const std::string timeout = Within(path, "failure_timeout");
+  if (MaybeProblem bad = CheckSeconds(timeout, resource.has_failure_timeout(), resource.failure_timeout())) return bad;
   if (MaybeProblem bad = CheckRecover(Within(path, "recover"), resource)) return bad;
   if (resource.has_paths()) {
     if (MaybeProblem bad = CheckPaths(Within(path, "paths"), resource.paths())) return bad;
@@ -238,12 +232,8 @@ MaybeProblem CheckResource(const std::string& path, const v1::ResourceDescriptio
     if (MaybeProblem bad = CheckIdentity(Within(path, "identity"), resource.identity())) return bad;
   }
   if (MaybeProblem bad = CheckConfiguration(Within(path, "configuration"), resource)) return bad;
-  if (resource.has_back_within()) {
-    if (MaybeProblem bad = CheckDuration(Within(path, "back_within"), resource.back_within(), absl::Seconds(1),
-                                         absl::Hours(24), absl::Seconds(1))) {
-      return bad;
-    }
-  }
+  const std::string back = Within(path, "back_within");
+  if (MaybeProblem bad = CheckSeconds(back, resource.has_back_within(), resource.back_within())) return bad;
   if (!resource.has_parallel_safe()) return std::nullopt;
   return CheckParallelSafe(Within(path, "parallel_safe"), resource.parallel_safe());
 }

@@ -99,9 +99,7 @@ MaybeProblem CheckSchedules(const v1::ClusterDescription& description) {
   if (description.has_without_fencing()) {
     if (MaybeProblem bad = CheckConsent("without_fencing", description.without_fencing())) return bad;
   }
-  if (description.schedules_size() > kMostSchedules) {
-    return ProblemAt("schedules", absl::StrCat("more than ", kMostSchedules, " schedules"));
-  }
+  if (MaybeProblem bad = CheckCount("schedules", description.schedules_size(), kMostSchedules, "schedules")) return bad;
   std::set<std::string> names;
   for (int i = 0; i < description.schedules_size(); ++i) {
     const std::string path = Item("schedules", i);
@@ -110,9 +108,7 @@ MaybeProblem CheckSchedules(const v1::ClusterDescription& description) {
       return ProblemAt(Within(path, "name"), absl::StrCat(description.schedules(i).name(), " is given twice"));
     }
   }
-  if (description.blackouts_size() > kMostBlackouts) {
-    return ProblemAt("blackouts", absl::StrCat("more than ", kMostBlackouts, " blackouts"));
-  }
+  if (MaybeProblem bad = CheckCount("blackouts", description.blackouts_size(), kMostBlackouts, "blackouts")) return bad;
   for (int i = 0; i < description.blackouts_size(); ++i) {
     const v1::Blackout& blackout = description.blackouts(i);
     const std::string path = Item("blackouts", i);

@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "common/description/checks.h"
@@ -28,9 +29,7 @@ MaybeProblem CheckProxyName(std::string path, absl::string_view name) {
 }
 
 MaybeProblem CheckLabels(const v1::ClusterDescription& description) {
-  if (description.labels().size() > kMostLabels) {
-    return ProblemAt("labels", absl::StrCat("more than ", kMostLabels, " labels"));
-  }
+  if (MaybeProblem bad = CheckCount("labels", description.labels().size(), kMostLabels, "labels")) return bad;
   // Sorted: a protobuf map has no order of its own, and the first problem is to be the same each time.
   const std::map<std::string, std::string> sorted(description.labels().begin(), description.labels().end());
   for (const auto& [label, value] : sorted) {
@@ -43,12 +42,8 @@ MaybeProblem CheckLabels(const v1::ClusterDescription& description) {
 
 using Names = google::protobuf::RepeatedPtrField<std::string>;
 
-bool Has(const Names& names, const std::string& name) {
-  return std::find(names.begin(), names.end(), name) != names.end();
-}
-
 MaybeProblem CheckNodes(const std::string& key, const Names& nodes) {
-  if (nodes.size() > kMostNodes) return ProblemAt(key, absl::StrCat("more than ", kMostNodes, " nodes"));
+  if (MaybeProblem bad = CheckCount(key, nodes.size(), kMostNodes, "nodes")) return bad;
   std::set<std::string> seen;
   for (int i = 0; i < nodes.size(); ++i) {
     const std::string path = Item(key, i);
@@ -63,7 +58,7 @@ MaybeProblem CheckNodesOf(const std::string& path, const v1::ClusterDescription&
                           const v1::ResourceDescription& resource) {
   if (MaybeProblem bad = CheckNodes(path, resource.nodes())) return bad;
   for (int i = 0; i < resource.nodes_size(); ++i) {
-    if (description.nodes().empty() || Has(description.nodes(), resource.nodes(i))) continue;
+    if (description.nodes().empty() || absl::c_linear_search(description.nodes(), resource.nodes(i))) continue;
     return ProblemAt(Item(path, i), absl::StrCat(resource.nodes(i),
                                                  " is not among the cluster's nodes; add it there or remove it here"));
   }
@@ -99,9 +94,7 @@ MaybeProblem CheckResources(const v1::ClusterDescription& description) {
   if (description.resources_size() == 0) {
     return ProblemAt("resources", "is empty; describe at least one Jetty resource");
   }
-  if (description.resources_size() > kMostResources) {
-    return ProblemAt("resources", absl::StrCat("more than ", kMostResources, " resources"));
-  }
+  if (MaybeProblem bad = CheckCount("resources", description.resources_size(), kMostResources, "resources")) return bad;
   std::set<std::string> names;
   std::map<std::string, std::string> units;
   std::map<uint32_t, std::string> ports;
@@ -139,9 +132,7 @@ MaybeProblem CheckResources(const v1::ClusterDescription& description) {
 MaybeProblem CheckServers(const std::string& path, const v1::ClusterDescription& description,
                           const v1::ResourceDescription& resource, const v1::LoadBalancerDescription& balancer) {
   if (balancer.servers().empty()) return ProblemAt(path, "is empty; map each node to its server in the backend");
-  if (balancer.servers().size() > kMostNodes) {
-    return ProblemAt(path, absl::StrCat("more than ", kMostNodes, " servers"));
-  }
+  if (MaybeProblem bad = CheckCount(path, balancer.servers().size(), kMostNodes, "servers")) return bad;
   const Names& wanted = NodesFor(description, resource);
   std::set<std::string> seen;
   std::set<std::string> nodes;
@@ -150,7 +141,7 @@ MaybeProblem CheckServers(const std::string& path, const v1::ClusterDescription&
     const std::string item = Within(path, node);
     const std::string& server = balancer.servers().at(node);
     if (MaybeProblem bad = CheckName(item, node)) return bad;
-    if (!wanted.empty() && !Has(wanted, node)) {
+    if (!wanted.empty() && !absl::c_linear_search(wanted, node)) {
       return ProblemAt(item, absl::StrCat(node, " is not among ",
                                           resource.nodes().empty() ? std::string("the cluster's nodes")
                                                                    : absl::StrCat("the nodes of ", resource.name()),
@@ -168,9 +159,9 @@ MaybeProblem CheckServers(const std::string& path, const v1::ClusterDescription&
 }
 
 MaybeProblem CheckLoadBalancers(const v1::ClusterDescription& description) {
-  if (description.load_balancers_size() > kMostLoadBalancers) {
-    return ProblemAt("load_balancers", absl::StrCat("more than ", kMostLoadBalancers, " load balancers"));
-  }
+  if (MaybeProblem bad =
+          CheckCount("load_balancers", description.load_balancers_size(), kMostLoadBalancers, "load balancers"))
+    return bad;
   std::set<std::pair<std::string, std::string>> seen;
   for (int i = 0; i < description.load_balancers_size(); ++i) {
     const v1::LoadBalancerDescription& balancer = description.load_balancers(i);
