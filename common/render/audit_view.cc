@@ -23,8 +23,7 @@ Cell VerdictCell(const v1::AuditFinding& finding) {
 }
 
 std::string Line(const v1::AuditFinding& finding, bool colour) {
-  const Cell verdict = VerdictCell(finding);
-  return absl::StrCat("    ", Paint(verdict.text, verdict.tone, colour), " ", Harmless(finding.id()), ": ",
+  return absl::StrCat("    ", Paint(VerdictCell(finding), colour), " ", Harmless(finding.id()), ": ",
                       finding.node().empty() ? "" : absl::StrCat(Harmless(finding.node()), ": "),
                       Harmless(finding.text()),
                       finding.remedy().empty() ? "" : absl::StrCat("; ", Harmless(finding.remedy())), "\n");

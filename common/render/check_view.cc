@@ -161,10 +161,9 @@ bool Same(const v1::Finding& one, const v1::Finding& other) {
 }  // namespace
 
 std::string RenderCheck(const v1::CheckReport& report, bool all, bool colour) {
-  const Cell overall = OverallCell(report);
   std::string out = absl::StrCat("cluster ", Harmless(report.cluster()), ", ", DateTimeText(report.at()), ", in ",
-                                 SpanText(report.has_took(), report.took()), ": ",
-                                 Paint(overall.text, overall.tone, colour), Counted(report), "\n");
+                                 SpanText(report.has_took(), report.took()), ": ", Paint(OverallCell(report), colour),
+                                 Counted(report), "\n");
   for (const v1::Severity severity :
        {v1::SEVERITY_FATAL, v1::SEVERITY_WARNING, v1::SEVERITY_INFO, v1::SEVERITY_UNSPECIFIED}) {
     out += Group(absl::AsciiStrToUpper(SeverityName(severity)), Open(report, severity), true, colour);
@@ -206,9 +205,8 @@ std::string RenderCheckChanges(const v1::CheckReport& before, const v1::CheckRep
                     Harmless(SubjectOf(*finding)), "\n");
   }
   if (before.passed() != now.passed()) {
-    const Cell overall = OverallCell(now);
-    absl::StrAppend(&out, time, kIndent, "cluster ", Harmless(now.cluster()), ": ",
-                    Paint(overall.text, overall.tone, colour), Counted(now), "\n");
+    absl::StrAppend(&out, time, kIndent, "cluster ", Harmless(now.cluster()), ": ", Paint(OverallCell(now), colour),
+                    Counted(now), "\n");
   }
   return out;
 }

@@ -55,9 +55,8 @@ std::string Clients(const v1::PlannedVisit& visit, const v1::AddressMove& move, 
 }
 
 std::string Head(const char* when, const v1::OperationReport& report, bool colour) {
-  const Cell state = StateCell(report.state());
   return absl::StrCat(kIndent, when, "  ", Harmless(report.id()), "  ", DateTimeText(report.began_at()), "  ",
-                      Paint(state.text, state.tone, colour), "  ", WhatText(report.spec()), "\n");
+                      Paint(StateCell(report.state()), colour), "  ", WhatText(report.spec()), "\n");
 }
 
 // `text` is that of `now`. Half as long again, and by a second, is worth a colour.

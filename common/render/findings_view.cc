@@ -128,9 +128,8 @@ std::string RenderDiscovery(const v1::DiscoverResponse& response, bool colour) {
 }
 
 std::string RenderApplyProgress(const v1::ApplyProgress& progress, bool colour) {
-  const Cell state = ApplyState(progress.state());
   std::string line = absl::StrCat(TimeOfDayText(progress.at()), "  ", Harmless(progress.step()), ": ",
-                                  Paint(state.text, state.tone, colour));
+                                  Paint(ApplyState(progress.state()), colour));
   if (!progress.detail().empty()) absl::StrAppend(&line, " (", Harmless(progress.detail()), ")");
   return line + "\n";
 }

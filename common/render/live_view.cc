@@ -71,10 +71,9 @@ std::string TrafficWords(const v1::TrafficSummary& traffic) {
 }  // namespace
 
 std::string RenderLive(const v1::OperationReport& report, absl::Time now, bool colour) {
-  const Cell state = StateCell(report.state());
-  std::string out =
-      absl::StrCat(OperationNoun(report.spec()), " ", Harmless(report.id()), ": ", WhatText(report.spec()), ", ",
-                   Paint(state.text, state.tone, colour), HasEnded(report.state()) ? " after " : " for ", ElapsedText(report, now), "\n\n");
+  std::string out = absl::StrCat(OperationNoun(report.spec()), " ", Harmless(report.id()), ": ",
+                                 WhatText(report.spec()), ", ", Paint(StateCell(report.state()), colour),
+                                 HasEnded(report.state()) ? " after " : " for ", ElapsedText(report, now), "\n\n");
   Table table({{"NODE"},
                {"STEP"},
                {"TIME", Align::kRight},

@@ -13,10 +13,9 @@ namespace jettyfleet {
 namespace {
 
 std::string Head(const v1::OperationReport& report, absl::Time now, bool colour) {
-  const Cell state = StateCell(report.state());
   std::string out =
       absl::StrCat(OperationNoun(report.spec()), " ", Harmless(report.id()), ": ", WhatText(report.spec()), "\n");
-  absl::StrAppend(&out, kIndent, "result  ", Paint(state.text, state.tone, colour));
+  absl::StrAppend(&out, kIndent, "result  ", Paint(StateCell(report.state()), colour));
   if (!report.reason().empty()) absl::StrAppend(&out, ": ", Harmless(ReasonText(report)));
   absl::StrAppend(&out, "\n", kIndent, "began   ", DateTimeText(report.began_at()),
                   HasEnded(report.state()) ? ", took " : ", so far ", ElapsedText(report, now), "\n");

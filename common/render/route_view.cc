@@ -154,9 +154,8 @@ std::string RenderRoute(const v1::RouteShowResponse& response, bool colour) {
 }
 
 std::string RenderRouteProgress(const v1::RouteProgress& progress, bool colour) {
-  const Cell state = ProgressCell(progress.state());
   std::string line = absl::StrCat(TimeOfDayText(progress.at()), "  ", Harmless(progress.step()), ": ",
-                                  Paint(state.text, state.tone, colour));
+                                  Paint(ProgressCell(progress.state()), colour));
   if (!progress.detail().empty()) absl::StrAppend(&line, " (", Harmless(progress.detail()), ")");
   return line + "\n";
 }

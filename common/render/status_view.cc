@@ -56,11 +56,10 @@ bool IsWell(const std::vector<Cell>& resource_cells) {
 std::string Headline(const v1::ClusterStatus& cluster, bool colour) {
   Cell healthy = ClusterHealth(cluster);
   if (healthy.text == "unknown") healthy.text = "health unknown";
-  const Cell quorum = AnswerCell(cluster.quorum());
   return absl::StrCat(
       "cluster ", Harmless(cluster.cluster()), ": ", Paint(healthy.text, healthy.tone, colour), "   DC ",
       cluster.dc().empty() ? Paint("unknown", Tone::kUnknown, colour) : Harmless(cluster.dc()), "   quorum ",
-      Paint(quorum.text, quorum.tone, colour), "   as of ", DateTimeText(cluster.as_of()), "\n");
+      Paint(AnswerCell(cluster.quorum()), colour), "   as of ", DateTimeText(cluster.as_of()), "\n");
 }
 
 // What explains a failed unit stands in its journal, so its last lines are shown with it.

@@ -35,6 +35,7 @@ Cell BadCount(uint64_t count);
 std::string Harmless(absl::string_view text);
 
 std::string Paint(absl::string_view text, Tone tone, bool colour);
+inline std::string Paint(const Cell& cell, bool colour) { return Paint(cell.text, cell.tone, colour); }
 
 // Columns on a terminal: characters and not bytes.
 std::size_t DisplayWidth(absl::string_view text);

@@ -82,11 +82,11 @@ std::string RenderFleetPlan(const v1::PlanFleetResponse& plan, bool colour) {
 }
 
 std::string RenderFleet(const v1::FleetOperation& operation, bool colour) {
-  const Cell state = StateCell(operation.state());
   const bool watched = !operation.has_ended_at() && operation.has_wave_passed_at();
-  std::string out = absl::StrCat(Harmless(operation.id()), ": ", Harmless(WhatText(operation.spec())), " through ",
-                                 Count(operation.parts_size(), "cluster"), ": ", Paint(state.text, state.tone, colour),
-                                 operation.reason().empty() ? "" : ": ", Harmless(operation.reason()), "\n");
+  std::string out =
+      absl::StrCat(Harmless(operation.id()), ": ", Harmless(WhatText(operation.spec())), " through ",
+                   Count(operation.parts_size(), "cluster"), ": ", Paint(StateCell(operation.state()), colour),
+                   operation.reason().empty() ? "" : ": ", Harmless(operation.reason()), "\n");
   if (!operation.paused_by().empty()) {
     absl::StrAppend(&out, kIndent, "paused by ", Harmless(operation.paused_by()), "; jettyfleet rollout resume ",
                     Harmless(operation.id()), "\n");
