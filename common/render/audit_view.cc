@@ -31,21 +31,16 @@ std::string Line(const v1::AuditFinding& finding, bool colour) {
 
 // "15 passed", "13 passed, 1 FAILED, 1 unknown".
 std::string Counts(const AuditFindings& findings, bool colour) {
+  std::set<std::string> all;
   std::set<std::string> failed;
   std::set<std::string> unknown;
-  std::set<std::string> passed;
   for (const v1::AuditFinding& finding : findings) {
+    all.insert(finding.id());
     if (finding.verdict() == v1::AuditFinding::VERDICT_FAILED) failed.insert(finding.id());
+    if (finding.verdict() == v1::AuditFinding::VERDICT_UNSPECIFIED) unknown.insert(finding.id());
   }
-  for (const v1::AuditFinding& finding : findings) {
-    if (finding.verdict() == v1::AuditFinding::VERDICT_UNSPECIFIED && failed.count(finding.id()) == 0) {
-      unknown.insert(finding.id());
-    }
-  }
-  for (const v1::AuditFinding& finding : findings) {
-    if (failed.count(finding.id()) + unknown.count(finding.id()) == 0) passed.insert(finding.id());
-  }
-  std::string text = absl::StrCat(passed.size(), " passed");
+  for (const std::string& id : failed) unknown.erase(id);
+  std::string text = absl::StrCat(all.size() - failed.size() - unknown.size(), " passed");
   if (!failed.empty()) absl::StrAppend(&text, ", ", Paint(absl::StrCat(failed.size(), " FAILED"), Tone::kBad, colour));
   if (!unknown.empty()) {
     absl::StrAppend(&text, ", ", Paint(absl::StrCat(unknown.size(), " unknown"), Tone::kUnknown, colour));

@@ -130,12 +130,8 @@ std::string PassedLine(const std::vector<const v1::Finding*>& passed) {
     if (areas.empty() || areas.back().first != area) areas.emplace_back(area, 0);
     ++areas.back().second;
   }
-  return absl::StrCat("\npassed: ", passed.size(), " (",
-                      absl::StrJoin(areas, ", ",
-                                    [](std::string* out, const auto& area) {
-                                      absl::StrAppend(out, Harmless(area.first), " ", area.second);
-                                    }),
-                      ")\n");
+  const std::string counts = absl::StrJoin(areas, ", ", absl::PairFormatter(" "));
+  return absl::StrCat("\npassed: ", passed.size(), " (", Harmless(counts), ")\n");
 }
 
 // Which finding of one report is which of another's: its place among those of the same check and resource.

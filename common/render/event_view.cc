@@ -1,5 +1,6 @@
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -162,11 +163,8 @@ Cell Predicted(const v1::TransitionPredicted& record) {
 
 Cell Audited(const v1::AuditEnded& audit) {
   const std::string what = audit.node().empty() ? "audit at the end" : absl::StrCat(audit.node(), ": audit");
-  int passed = 0;
-  for (const v1::AuditFinding& finding : audit.findings()) {
-    if (finding.verdict() == v1::AuditFinding::VERDICT_PASSED) ++passed;
-  }
-  const int others = audit.findings_size() - passed + audit.surprises_size();
+  const auto has_passed = [](const v1::AuditFinding& one) { return one.verdict() == v1::AuditFinding::VERDICT_PASSED; };
+  const int others = audit.findings_size() - absl::c_count_if(audit.findings(), has_passed) + audit.surprises_size();
   if (others == 0) return {absl::StrCat(what, " passed"), Tone::kGood};
   return {absl::StrCat(what, " did not pass: ", Count(others, "finding")), Tone::kBad};
 }

@@ -1,16 +1,17 @@
-#include "common/render/fleet_views.h"
-
 #include <map>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "common/haproxy/keep_states.h"
 #include "common/proto_time.h"
+#include "common/render/fleet_views.h"
 
 namespace jettyfleet {
 namespace {
@@ -60,11 +61,7 @@ std::string TimeText(absl::Duration time) {
 }
 
 bool IsName(const std::string& address) {
-  if (absl::StrContains(address, ':')) return false;
-  for (const char c : address) {
-    if (absl::ascii_isalpha(c)) return true;
-  }
-  return false;
+  return !absl::StrContains(address, ':') && absl::c_any_of(address, absl::ascii_isalpha);
 }
 
 std::string AddressOf(const v1::ClusterDescription& description, const std::string& node) {
@@ -81,12 +78,7 @@ const v1::ResourceDescription* FindResource(const v1::ClusterDescription& descri
 
 // Whole inside double quotes, as HAProxy reads them.
 std::string Quoted(const std::string& text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\' || c == '$') out += '\\';
-    out += c;
-  }
-  return out + "\"";
+  return absl::StrCat("\"", absl::StrReplaceAll(text, {{"\"", "\\\""}, {"\\", "\\\\"}, {"$", "\\$"}}), "\"");
 }
 
 struct Backend {
@@ -117,9 +109,8 @@ std::string TlsWords(const Backend& backend) {
 // Of the environment, where HAProxy finds what no description holds.
 std::string VariableOf(const v1::HealthDescription& health) {
   std::string name = absl::AsciiStrToUpper(health.credentials());
-  for (char& c : name) {
-    if (!absl::ascii_isalnum(c)) c = '_';
-  }
+  absl::c_replace_if(
+      name, [](char c) { return !absl::ascii_isalnum(c); }, '_');
   return absl::StrCat("HEALTH_", name);
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
@@ -94,9 +95,7 @@ std::string FailedActions(const v1::ClusterStatus& cluster) {
                                 "\n"));
     }
   }
-  std::string out;
-  for (const std::string& line : lines) out += line;
-  return out;
+  return absl::StrJoin(lines, "");
 }
 
 // An upgrade that has stopped half-way is forgotten easily, and harms only when a node is lost.
