@@ -1,19 +1,251 @@
-#include <algorithm>
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
+#include <algorithm>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "client/command/archive_upload.h"
 #include "client/command/commands.h"
+#include "common/archive/archive_content.h"
 #include "common/archive/archive_name.h"
+#include "common/configuration/configuration_set.h"
+#include "common/file.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
 
 namespace jettyfleet {
 namespace {
 
+// The coordinator may have to read what it has first.
+constexpr absl::Duration kUsualQuestion = absl::Minutes(2);
+constexpr absl::Duration kUsualPush = absl::Hours(1);
+// Until the coordinator has noticed that the connection of the attempt before is gone.
+constexpr int kMostAttempts = 6;
+
+absl::Status Unreadable(const std::string& path, int error) {
+  const std::string message = absl::StrCat(path, ": ", std::strerror(error));
+  if (error == ENOENT || error == ENOTDIR) return absl::NotFoundError(message);
+  if (error == EACCES || error == EPERM) return absl::PermissionDeniedError(message);
+  return absl::UnavailableError(message);
+}
+
+grpc::Status LocalProblem(const absl::Status& status) {
+  return grpc::Status(grpc::StatusCode::INVALID_ARGUMENT, std::string(status.message()));
+}
+
+bool IsLeftOver(const std::string& name) {
+  return name == ".git" || name == ".svn" || name == ".DS_Store" || absl::EndsWith(name, "~") ||
+         absl::EndsWith(name, ".swp");
+}
+
+// The line with a value as `check --diff` shows secrets: three stars and four hexadecimal digits. 0: there is none.
+std::size_t LineOfMask(const std::string& content) {
+  for (std::size_t at = content.find("***"); at != std::string::npos; at = content.find("***", at + 1)) {
+    std::size_t digits = 0;
+    while (at + 3 + digits < content.size() &&
+           absl::ascii_isxdigit(static_cast<unsigned char>(content[at + 3 + digits])))
+      ++digits;
+    if (digits == 4)
+      return 1 + static_cast<std::size_t>(
+                     std::count(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(at), '\n'));
+  }
+  return 0;
+}
+
+absl::Status Refuse(const std::string& path, absl::string_view why) {
+  return absl::InvalidArgumentError(absl::StrCat(path, ": ", why));
+}
+
+absl::Status Add(const std::filesystem::path& root, const std::filesystem::path& path, PackedFolder* packed) {
+  std::error_code error;
+  const std::filesystem::path real = std::filesystem::canonical(path, error);
+  if (error) return Refuse(path.string(), "this link leads nowhere; remove it");
+  if (!absl::StartsWith(real.string(), absl::StrCat(root.string(), "/"))) {
+    return Refuse(path.string(),
+                  absl::StrCat("this link leads out of the folder, to ", real.string(), "; put the file in its place"));
+  }
+  if (!std::filesystem::is_regular_file(real, error)) {
+    return Refuse(path.string(), "this is neither a file nor a folder; remove it");
+  }
+  if (absl::EndsWithIgnoreCase(path.string(), ".war")) {
+    return Refuse(path.string(),
+                  "this is an application; leave it out of the folder, and push it by itself to roll it out");
+  }
+  absl::StatusOr<std::string> content = ReadSmallFile(real.string(), kLargestConfigurationBytes);
+  if (!content.ok()) return content.status();
+  if (const std::size_t line = LineOfMask(*content); line > 0) {
+    return Refuse(path.string(),
+                  absl::StrCat("line ", line,
+                               " has a masked value (***), which would replace the real one; write the value itself"));
+  }
+  v1::ConfigurationFile* const file = packed->set.add_files();
+  file->set_path(path.string().substr(root.string().size() + 1));
+  if (absl::Status named = CheckConfigurationPath(file->path()); !named.ok()) return named;
+  file->set_content(*std::move(content));
+  const auto mode = std::filesystem::status(real, error).permissions();
+  file->set_executable((mode & std::filesystem::perms::owner_exec) != std::filesystem::perms::none);
+  return absl::OkStatus();
+}
+
+// A folder's files as one content, in memory.
+absl::StatusOr<LocalArchive> OpenLocalFolder(const std::string& path) {
+  const absl::StatusOr<PackedFolder> packed = PackFolder(path);
+  if (!packed.ok()) return packed.status();
+  const std::string content = SerializeConfiguration(packed->set);
+  if (absl::Status fits = ParseConfiguration(content).status(); !fits.ok()) return fits;
+  LocalArchive archive{.path = path, .file = UniqueFd(memfd_create("configuration", MFD_CLOEXEC))};
+  if (const int error = archive.file.ok() ? WriteAndSync(archive.file.get(), content) : 0; error != 0) {
+    return Unreadable(path, error);
+  }
+  const absl::StatusOr<Sha256> hash = HashDescriptor(archive.file.get(), path, content.size());
+  if (!hash.ok()) return hash.status();
+  archive.size = content.size();
+  archive.sha256 = hash->HexSoFar();
+  archive.left_out = packed->left_out;
+  return archive;
+}
+
 constexpr absl::Duration kUsualAnswer = absl::Seconds(20);
 
 }  // namespace
+
+absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path) {
+  LocalArchive archive{.path = path, .file = UniqueFd(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK))};
+  struct stat about;
+  if (archive.file.get() < 0 || fstat(archive.file.get(), &about) < 0) return Unreadable(path, errno);
+  if (S_ISDIR(about.st_mode)) return OpenLocalFolder(path);
+  if (!S_ISREG(about.st_mode)) return absl::InvalidArgumentError(absl::StrCat(path, " is not a regular file"));
+  archive.size = static_cast<uint64_t>(about.st_size);
+  if (archive.size > kLargestArchiveBytes) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(path, " has ", archive.size, " bytes; an archive has at most ", kLargestArchiveBytes));
+  }
+  if (absl::Status zip = CheckZip(archive.file.get(), path, archive.size); !zip.ok()) return zip;
+  const absl::StatusOr<Sha256> hash = HashDescriptor(archive.file.get(), path, archive.size);
+  if (!hash.ok()) return hash.status();
+  archive.sha256 = hash->HexSoFar();
+  return archive;
+}
+
+grpc::Status ArchiveUpload::Push(v1::PushHeader header, v1::PushArchiveResponse* response) {
+  header.set_sha256(archive_.sha256);
+  header.set_size(archive_.size);
+  for (int attempt = 1;; ++attempt) {
+    const grpc::Status status = Attempt(header, response);
+    const bool broken =
+        status.error_code() == grpc::StatusCode::UNAVAILABLE || status.error_code() == grpc::StatusCode::ABORTED;
+    if (!broken || attempt == kMostAttempts) return status;
+    pause_(attempt + 1);
+  }
+}
+
+absl::StatusOr<uint64_t> ArchiveUpload::OffsetAfter(const v1::PreparePushResponse& there) const {
+  const uint64_t present = std::min(there.present_bytes(), archive_.size);
+  if (present == archive_.size && there.present_sha256() == archive_.sha256) return present;
+  const absl::StatusOr<Sha256> ours = HashDescriptor(archive_.file.get(), archive_.path, present);
+  if (!ours.ok()) return ours.status();
+  return ours->HexSoFar() == there.present_sha256() ? present : 0;
+}
+
+grpc::Status ArchiveUpload::Attempt(const v1::PushHeader& header, v1::PushArchiveResponse* response) {
+  v1::PreparePushRequest question;
+  question.set_name(header.name());
+  question.set_version(header.version());
+  question.set_sha256(header.sha256());
+  question.set_size(header.size());
+  v1::PreparePushResponse there;
+  const grpc::Status asked = session_.Call(&v1::ArchiveService::Stub::PreparePush, question, &there, kUsualQuestion);
+  if (!asked.ok()) return asked;
+  absl::StatusOr<uint64_t> offset = OffsetAfter(there);
+  if (!offset.ok()) return LocalProblem(offset.status());
+
+  const auto context = session_.Context(kUsualPush);
+  v1::ArchiveService::Stub stub(session_.channel());
+  const auto stream = stub.PushArchive(context.get(), response);
+  v1::PushChunk chunk;
+  *chunk.mutable_header() = header;
+  chunk.mutable_header()->set_offset(*offset);
+  bool goes_on = stream->Write(chunk);
+  while (goes_on && *offset < archive_.size) {
+    const std::size_t wanted =
+        static_cast<std::size_t>(std::min<uint64_t>(kArchiveChunkBytes, archive_.size - *offset));
+    absl::StatusOr<std::string> bytes = ReadAt(archive_.file.get(), archive_.path, *offset, wanted);
+    if (bytes.ok() && bytes->size() != wanted) {
+      bytes = absl::DataLossError(absl::StrCat(archive_.path, " has become shorter meanwhile"));
+    }
+    if (!bytes.ok()) {
+      context->TryCancel();
+      stream->Finish();
+      return LocalProblem(bytes.status());
+    }
+    *offset += wanted;
+    chunk.set_data(*std::move(bytes));
+    goes_on = stream->Write(chunk);
+  }
+  stream->WritesDone();
+  return stream->Finish();
+}
+
+absl::StatusOr<PackedFolder> PackFolder(const std::string& folder) {
+  PackedFolder packed;
+  std::error_code error;
+  const std::filesystem::path root = std::filesystem::canonical(folder, error);
+  if (error) return Refuse(folder, error.message());
+  for (std::filesystem::recursive_directory_iterator entry(root, error), end; !error && entry != end;
+       entry.increment(error)) {
+    if (IsLeftOver(entry->path().filename().string())) {
+      packed.left_out.push_back(entry->path().string().substr(root.string().size() + 1));
+      entry.disable_recursion_pending();
+      continue;
+    }
+    const bool is_link = entry->is_symlink(error);
+    if (entry->is_directory(error)) {
+      if (is_link) return Refuse(entry->path().string(), "this is a link to a folder; put the folder in its place");
+      continue;
+    }
+    if (packed.set.files_size() >= kMostConfigurationFiles) {
+      return Refuse(folder, absl::StrCat("there are more than ", kMostConfigurationFiles, " files"));
+    }
+    if (absl::Status added = Add(root, entry->path(), &packed); !added.ok()) return added;
+  }
+  if (error) return Refuse(folder, error.message());
+  if (packed.set.files().empty()) return Refuse(folder, "the folder has no files");
+  return packed;
+}
+
+absl::Status WriteFolder(const v1::ConfigurationSet& set, const std::string& folder) {
+  std::error_code error;
+  std::filesystem::create_directories(std::filesystem::path(folder).parent_path(), error);
+  // Passwords and keys are in it.
+  if (mkdir(folder.c_str(), 0700) < 0) {
+    if (errno == EEXIST)
+      return absl::AlreadyExistsError(absl::StrCat(folder, " is there already; remove it, or give another --out"));
+    return absl::UnavailableError(absl::StrCat(folder, ": ", std::strerror(errno)));
+  }
+  for (const v1::ConfigurationFile& file : set.files()) {
+    if (absl::Status named = CheckConfigurationPath(file.path()); !named.ok()) return named;
+    const std::filesystem::path path = std::filesystem::path(folder) / file.path();
+    std::filesystem::create_directories(path.parent_path(), error);
+    if (error) return absl::UnavailableError(absl::StrCat(path.parent_path().string(), ": ", error.message()));
+    if (absl::Status written = WriteNewFile(path.string(), file.content(), file.executable() ? 0700 : 0600);
+        !written.ok()) {
+      return written;
+    }
+  }
+  return absl::OkStatus();
+}
 
 ExitCode RunArchivePush(Session& session, const Arguments& arguments) {
   for (const absl::Status& checked :
