@@ -152,9 +152,6 @@ ExitCode RunPage(Session& session, const Arguments& arguments);
 // All clusters that match, with what `summary` leaves of them. An empty selector matches all, though there be none.
 // Otherwise prints why not: kExitUsage where the selector cannot be read or matches nothing.
 ExitCode ChooseClusters(Session& session, const std::string& selector, v1::GetStatusResponse* chosen);
-// The same, printed as JSON while they come, as if one answer had held them all. `all_healthy`: there is one, and every
-// one is healthy.
-ExitCode PrintClustersAsJson(Session& session, const std::string& selector, bool* all_healthy);
 
 // What only the coordinator knows, for the shells' completion.
 enum class Asked { kNothing, kClusters, kNodes, kOperations, kArchives };
