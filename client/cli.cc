@@ -12,7 +12,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "client/command/commands.h"
-#include "client/completion.h"
 #include "client/console.h"
 #include "client/coordinators.h"
 #include "client/options.h"

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
 #include "proto/operation.pb.h"
@@ -47,6 +48,21 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments);
 // The commands of `jettyfleet pki`, each of which `add` makes.
 void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* what, CommandFunction run)>& add,
                     Arguments* arguments);
+
+// What may come next on a command line, for the shells' completion, and what a mistyped word was meant to be.
+
+struct Completion {
+  std::vector<std::string> words;
+  Asked asked = Asked::kNothing;
+};
+
+// `words` are those behind the program's name; the last one is being typed, and may be empty. Pure: walks the options
+// and commands of `app`. Nothing at all means that a file may be meant.
+Completion CompletionOf(const CLI::App& app, const std::vector<std::string>& words);
+
+// The first of `words` that takes the fewest letters put in, left out, changed or swapped with their neighbour; empty
+// where all take more than two, or as many as the word has.
+std::string NearestWord(absl::string_view typed, const std::vector<std::string>& words);
 
 }  // namespace jettyfleet
 

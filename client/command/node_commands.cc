@@ -3,7 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
-#include "client/command/watch_operation.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
 

@@ -4,7 +4,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
-#include "client/command/watch_operation.h"
 #include "client/interrupt.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"

@@ -1,11 +1,10 @@
-#include "client/command/watch_operation.h"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "client/command/commands.h"
 #include "common/json.h"
 #include "common/operation_name.h"
 #include "common/render/operation_views.h"
