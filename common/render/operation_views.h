@@ -53,9 +53,6 @@ std::string ElapsedText(const v1::OperationReport& report, absl::Time now);
 // "nothing". Not for an error.
 std::string PredictionWords(const v1::PredictedTransition& predicted);
 
-// "freeze unit jetty9": after "HOST is told to". Empty: the action is none of them.
-std::string FaultWords(const v1::Action& action);
-
 // One record of the coordinator's journal as one line.
 
 // What happened, without when, where and by whom.
