@@ -65,9 +65,6 @@ MaybeProblem CheckResource(const std::string& path, const v1::ResourceDescriptio
 // Pure: no directory is looked at. Paths are compared after normalising: "/a//b/./" is "/a/b". A directory below a
 // shared one is shared too, so it cannot be local; a shared one below a local one is an ordinary mount.
 
-// A list of files or directories, each absolute and given once.
-MaybeProblem CheckPathList(const std::string& path, const google::protobuf::RepeatedPtrField<std::string>& paths);
-
 // `path` is that of the message, "resources[0].paths".
 MaybeProblem CheckPaths(const std::string& path, const v1::PathsDescription& paths);
 
@@ -97,24 +94,11 @@ bool IsHostAndPort(absl::string_view text);
 // What a host can be reached by: an address, but not the one that stands for all, or a name.
 bool IsHost(const std::string& text);
 
-// The traffic that a description names: a URL that can be asked, rates within reason, patterns that compile.
-
-// `path`: "traffic", or that of a resource. Pure.
-MaybeProblem CheckTrafficFields(const std::string& path, const v1::TrafficDescription& traffic);
-// A site's own Prometheus, and what may not fire there. Pure.
-MaybeProblem CheckAlerts(const v1::AlertsDescription& alerts);
-
 // Regular expressions in a description.
 
 // Pure. It compiles with the options that those who use it have: RE2, Latin-1, at most 1 MiB; at most 256 bytes long.
 // An empty one is not given, and no problem. `with_group`: it must have exactly one group.
 MaybeProblem CheckPattern(std::string path, const std::string& pattern, bool with_group = false);
-
-// What a description may say of single checks.
-
-// Pure. The first problem among `checks`. An end that has passed is none: `check` says that it has. Which checks there
-// are the coordinator knows, and refuses others.
-MaybeProblem CheckOverrides(const v1::ClusterDescription& description);
 
 // What schedules and blackouts must be. Whether there is such a calendar event only the coordinator can tell.
 

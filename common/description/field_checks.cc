@@ -1,4 +1,4 @@
-#include "common/description/checks.h"
+#include <re2/re2.h>
 
 #include <algorithm>
 #include <utility>
@@ -7,10 +7,17 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/civil_time.h"
+#include "common/description/checks.h"
 #include "common/identity.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
+namespace {
+
+constexpr std::size_t kLongestPattern = 256;
+constexpr int64_t kPatternMemoryBytes = 1 << 20;
+
+}  // namespace
 
 MaybeProblem ProblemAt(std::string path, std::string what) {
   return DescriptionProblem{std::move(path), std::move(what)};
@@ -73,6 +80,22 @@ MaybeProblem CheckDate(std::string path, const std::string& text) {
     return std::nullopt;
   }
   return ProblemAt(std::move(path), "must be a day that there is, as YYYY-MM-DD");
+}
+
+MaybeProblem CheckPattern(std::string path, const std::string& pattern, bool with_group) {
+  if (pattern.empty()) return std::nullopt;
+  if (pattern.size() > kLongestPattern) {
+    return ProblemAt(std::move(path), absl::StrCat("longer than ", kLongestPattern, " bytes"));
+  }
+  RE2::Options options(RE2::Latin1);
+  options.set_log_errors(false);
+  options.set_max_mem(kPatternMemoryBytes);
+  const RE2 compiled(pattern, options);
+  if (!compiled.ok()) {
+    return ProblemAt(std::move(path), absl::StrCat("is not a regular expression (RE2): ", compiled.error()));
+  }
+  if (!with_group || compiled.NumberOfCapturingGroups() == 1) return std::nullopt;
+  return ProblemAt(std::move(path), "must have exactly one group ( ) around what is looked for");
 }
 
 }  // namespace jettyfleet

@@ -12,6 +12,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr int kMostPaths = 64;
+constexpr int kMostPatterns = 64;
 
 // Of an absolute path without "..".
 std::string Normalised(absl::string_view path) {
@@ -111,8 +112,7 @@ MaybeProblem CheckCookie(const std::string& path, const Sessions& sessions) {
   return ProblemAt(path, "must be 1 to 63 of letters, digits, '_', '-' and '.'");
 }
 
-}  // namespace
-
+// A list of files or directories, each absolute and given once.
 MaybeProblem CheckPathList(const std::string& path, const google::protobuf::RepeatedPtrField<std::string>& paths) {
   if (MaybeProblem bad = CheckCount(path, paths.size(), kMostPaths, "paths")) return bad;
   std::set<std::string> seen;
@@ -124,6 +124,8 @@ MaybeProblem CheckPathList(const std::string& path, const google::protobuf::Repe
   }
   return std::nullopt;
 }
+
+}  // namespace
 
 MaybeProblem CheckPaths(const std::string& path, const v1::PathsDescription& paths) {
   if (paths.local().empty() && paths.shared().empty() && paths.volatile_().empty() && paths.min_free_percent() == 0) {
@@ -162,6 +164,26 @@ MaybeProblem CheckSessions(const std::string& path, const Sessions& sessions) {
   if (MaybeProblem bad = CheckStore(path, sessions)) return bad;
   if (MaybeProblem bad = CheckStoreAddress(Within(path, "store_address"), sessions)) return bad;
   return CheckCookie(Within(path, "cookie"), sessions);
+}
+
+MaybeProblem CheckIdentity(const std::string& path, const v1::IdentityDescription& identity) {
+  if (identity.archives().empty() && identity.configuration().empty() && identity.may_differ().empty()) {
+    return ProblemAt(path, "is empty; give archives, configuration or may_differ, or remove the key");
+  }
+  if (MaybeProblem bad = CheckPathList(Within(path, "archives"), identity.archives())) return bad;
+  if (MaybeProblem bad = CheckPathList(Within(path, "configuration"), identity.configuration())) return bad;
+  const std::string may_differ = Within(path, "may_differ");
+  if (MaybeProblem bad = CheckCount(may_differ, identity.may_differ_size(), kMostPatterns, "patterns")) return bad;
+  std::set<std::string> seen;
+  for (int i = 0; i < identity.may_differ_size(); ++i) {
+    const std::string& pattern = identity.may_differ(i);
+    if (pattern.empty()) return ProblemAt(Item(may_differ, i), "is empty and would let everything differ; remove it");
+    if (MaybeProblem bad = CheckPattern(Item(may_differ, i), pattern)) return bad;
+    if (!seen.insert(pattern).second) {
+      return ProblemAt(Item(may_differ, i), absl::StrCat(pattern, " is given twice; remove one"));
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace jettyfleet

@@ -1,13 +1,20 @@
 #include "common/description/validate.h"
 
 #include <algorithm>
+#include <cstddef>
+#include <cstdint>
 #include <map>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "absl/strings/strip.h"
 #include "common/description/checks.h"
 #include "common/description/label.h"
 #include "common/haproxy/server_state.h"
@@ -20,6 +27,8 @@ constexpr int kMostNodes = 64;  // Pacemaker itself is used with fewer
 constexpr int kMostResources = 64;
 constexpr int kMostLoadBalancers = 64;
 constexpr int kMostLabels = 32;
+constexpr int kMostOverrides = 128;
+constexpr std::size_t kLongestId = 63;
 constexpr absl::Duration kLongestNotice = absl::Minutes(5);
 constexpr absl::string_view kAutoUnit = "auto";
 
@@ -88,6 +97,59 @@ MaybeProblem CheckCheckPort(const std::string& path, const v1::ClusterDescriptio
 
 const Names& NodesFor(const v1::ClusterDescription& description, const v1::ResourceDescription& resource) {
   return resource.nodes().empty() ? description.nodes() : resource.nodes();
+}
+
+MaybeProblem CheckUrl(const std::string& path, absl::string_view url, absl::string_view whose) {
+  const MaybeProblem bad =
+      ProblemAt(path, absl::StrCat("must be http[s]://HOST[:PORT]/PATH of ", whose, ", without user and fragment"));
+  absl::string_view rest = url;
+  if (url.size() > kLongestText || !PrintableWithoutSpaces(url)) return bad;
+  if (!absl::ConsumePrefix(&rest, "http://") && !absl::ConsumePrefix(&rest, "https://")) return bad;
+  const std::size_t slash = rest.find('/');
+  if (slash == absl::string_view::npos || absl::StrContains(rest, '#')) return bad;
+  absl::string_view host = rest.substr(0, slash);
+  const std::size_t colon = host.rfind(':');
+  if (colon != absl::string_view::npos && !absl::EndsWith(host, "]")) {
+    uint32_t port = 0;
+    if (!absl::SimpleAtoi(host.substr(colon + 1), &port) || port < 1 || port > 65535) return bad;
+    host = host.substr(0, colon);
+  }
+  const bool bracketed = absl::ConsumePrefix(&host, "[");
+  if (bracketed && !absl::ConsumeSuffix(&host, "]")) return bad;
+  if (host.empty() || !OnlyAlnumAnd(bracketed ? ":." : "-.", host)) return bad;
+  return std::nullopt;
+}
+
+MaybeProblem CheckAuthorities(const std::string& path, const v1::TrafficDescription& traffic) {
+  const std::string& file = traffic.authorities();
+  if (file.empty()) return std::nullopt;
+  if (absl::StartsWith(file, "/") && file.size() <= kLongestText && PrintableWithoutSpaces(file)) return std::nullopt;
+  return ProblemAt(path, "must be the absolute path of a PEM file on the coordinator's host");
+}
+
+// A URL that can be asked, rates within reason, patterns that compile. `path`: "traffic", or that of a resource.
+MaybeProblem CheckTrafficFields(const std::string& path, const v1::TrafficDescription& traffic) {
+  if (MaybeProblem bad = CheckUrl(Within(path, "url"), traffic.url(), "the load balancer")) return bad;
+  if (MaybeProblem bad = CheckRange(Within(path, "requests_per_second"), traffic.requests_per_second(), 1, 5000))
+    return bad;
+  if (MaybeProblem bad = CheckRange(Within(path, "virtual_users"), traffic.virtual_users(), 1, 1000)) return bad;
+  if (MaybeProblem bad = CheckDuration(Within(path, "timeout"), traffic.timeout(), absl::Milliseconds(10),
+                                       absl::Minutes(1), absl::Milliseconds(1))) {
+    return bad;
+  }
+  if (MaybeProblem bad = CheckAuthorities(Within(path, "authorities"), traffic)) return bad;
+  const std::string counter = Within(path, "counter_pattern");
+  if (MaybeProblem bad = CheckPattern(counter, traffic.counter_pattern(), /*with_group=*/true)) return bad;
+  return CheckPattern(Within(path, "node_pattern"), traffic.node_pattern(), /*with_group=*/true);
+}
+
+// A site's own Prometheus, and what may not fire there.
+MaybeProblem CheckAlerts(const v1::AlertsDescription& alerts) {
+  // Most have no path of their own.
+  const std::string url = absl::StrCat(alerts.prometheus(), "/");
+  if (absl::StrContains(url, '?')) return ProblemAt("alerts.prometheus", "must be its address alone, without a query");
+  if (MaybeProblem bad = CheckUrl("alerts.prometheus", url, "Prometheus")) return bad;
+  return CheckText("alerts.none_of", alerts.none_of());
 }
 
 MaybeProblem CheckResources(const v1::ClusterDescription& description) {
@@ -187,6 +249,29 @@ MaybeProblem CheckLoadBalancers(const v1::ClusterDescription& description) {
                        absl::StrCat("backend ", balancer.backend(), " of ", balancer.host(), " is described twice"));
     }
     if (MaybeProblem bad = CheckServers(Within(path, "servers"), description, *resource, balancer)) return bad;
+  }
+  return std::nullopt;
+}
+
+// The first problem among `checks`. An end that has passed is none: `check` says that it has. Which checks there are
+// the coordinator knows, and refuses others.
+MaybeProblem CheckOverrides(const v1::ClusterDescription& description) {
+  if (MaybeProblem bad = CheckCount("checks", description.checks_size(), kMostOverrides, "checks")) return bad;
+  std::set<std::string> seen;
+  for (int i = 0; i < description.checks_size(); ++i) {
+    const v1::CheckOverride& override_ = description.checks(i);
+    const std::string path = Item("checks", i);
+    const std::string& id = override_.id();
+    if (id.empty() || id.size() > kLongestId || !OnlyAlnumAnd(".-", id) || !absl::ascii_islower(id[0])) {
+      return ProblemAt(Within(path, "id"),
+                       "must be a check's id such as paths.space; jettyfleet check --list shows all");
+    }
+    if (!seen.insert(id).second) return ProblemAt(Within(path, "id"), absl::StrCat(id, " is given twice; remove one"));
+    if (override_.severity() < v1::SEVERITY_UNSPECIFIED || override_.severity() > v1::SEVERITY_WARNING) {
+      return ProblemAt(Within(path, "severity"), "must be info or warning; remove the key to silence the check");
+    }
+    if (MaybeProblem bad = CheckText(Within(path, "reason"), override_.reason())) return bad;
+    if (MaybeProblem bad = CheckDate(Within(path, "until"), override_.until())) return bad;
   }
   return std::nullopt;
 }
