@@ -11,8 +11,6 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
-#include "proto/operation.pb.h"
-#include "proto/wave.pb.h"
 
 namespace jettyfleet {
 

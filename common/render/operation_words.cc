@@ -1,7 +1,6 @@
 #include "common/render/operation_views.h"
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "common/drill/actions.h"
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
