@@ -1,4 +1,4 @@
-// The options of the larger commands.
+// The parts of the command line: the options of the larger commands, and completion.
 #ifndef JETTYFLEET_CLIENT_OPTIONS_H_
 #define JETTYFLEET_CLIENT_OPTIONS_H_
 

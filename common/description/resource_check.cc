@@ -175,8 +175,9 @@ MaybeProblem CheckRecover(const std::string& path, const v1::ResourceDescription
 
 // Each name belongs to one folder, and each folder to one name.
 MaybeProblem CheckConfiguration(const std::string& path, const v1::ResourceDescription& resource) {
-  if (MaybeProblem bad = CheckCount(path, resource.configuration().size(), kMostConfigurations, "configurations"))
+  if (MaybeProblem bad = CheckCount(path, resource.configuration().size(), kMostConfigurations, "configurations")) {
     return bad;
+  }
   const std::map<std::string, std::string> sorted(resource.configuration().begin(), resource.configuration().end());
   std::set<std::string> folders;
   for (const auto& [name, folder] : sorted) {

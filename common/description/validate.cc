@@ -222,8 +222,9 @@ MaybeProblem CheckServers(const std::string& path, const v1::ClusterDescription&
 
 MaybeProblem CheckLoadBalancers(const v1::ClusterDescription& description) {
   if (MaybeProblem bad =
-          CheckCount("load_balancers", description.load_balancers_size(), kMostLoadBalancers, "load balancers"))
+          CheckCount("load_balancers", description.load_balancers_size(), kMostLoadBalancers, "load balancers")) {
     return bad;
+  }
   std::set<std::pair<std::string, std::string>> seen;
   for (int i = 0; i < description.load_balancers_size(); ++i) {
     const v1::LoadBalancerDescription& balancer = description.load_balancers(i);
