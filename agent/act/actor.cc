@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "agent/act/balancer/lb_server.h"
 #include "agent/act/cib/cluster_acts.h"
-#include "agent/act/fault/fault_hands.h"
 #include "agent/act/fault/faults.h"
 #include "agent/act/fields.h"
 #include "agent/act/lease/lease_timer.h"

@@ -6,7 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/act/balancer/lb_server.h"
-#include "agent/act/fault/fault_hands.h"
+#include "agent/act/fault/faults.h"
 #include "common/drill/actions.h"
 #include "common/proto_time.h"
 

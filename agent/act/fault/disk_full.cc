@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "agent/act/fault/control_group.h"
-#include "agent/act/fault/fault_hands.h"
 #include "agent/act/fault/faults.h"
 #include "agent/act/outcome.h"
 #include "agent/pacemaker/cib_elements.h"

@@ -1,4 +1,3 @@
-#include "agent/act/fault/fault_hands.h"
 
 #include <optional>
 #include <pugixml.hpp>

@@ -1,9 +1,8 @@
-#include "agent/act/fault/fault_hands.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "agent/act/fault/faults.h"
 
 namespace jettyfleet {
 namespace {
