@@ -1,5 +1,3 @@
-#include "agent/act/field_options.h"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -10,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "agent/act/fault/addresses.h"
+#include "agent/act/fields.h"
 #include "agent/pacemaker/cib_elements.h"
 #include "common/archive/archive_content.h"
 #include "common/archive/archive_name.h"

@@ -9,7 +9,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "agent/act/fault/addresses.h"
-#include "agent/act/field_options.h"
 #include "agent/pacemaker/cib_elements.h"
 #include "common/archive/archive_name.h"
 #include "common/configuration/configuration_set.h"

@@ -14,7 +14,7 @@
 #include "agent/act/cib/cib.h"
 #include "agent/act/cib/cluster_acts.h"
 #include "agent/act/fault/packet_filter.h"
-#include "agent/act/field_options.h"
+#include "agent/act/fields.h"
 #include "agent/act/lease/lease_store.h"
 #include "agent/act/lease/lease_timer.h"
 #include "agent/act/own_programs.h"

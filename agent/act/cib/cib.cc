@@ -5,7 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "agent/act/field_options.h"
+#include "agent/act/fields.h"
 #include "agent/act/outcome.h"
 #include "agent/pacemaker/cib_elements.h"
 #include "agent/pacemaker/tool_facts.h"

@@ -7,7 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "agent/act/field_options.h"
+#include "agent/act/fields.h"
 #include "agent/act/outcome.h"
 #include "common/text.h"
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "agent/act/field_options.h"
+#include "agent/act/fields.h"
 #include "agent/act/outcome.h"
 #include "agent/json_file.h"
 #include "agent/restart_sequence.h"

@@ -7,7 +7,6 @@
 #include <string>
 #include <vector>
 
-#include "agent/act/field_options.h"
 #include "common/drill/actions.h"
 #include "common/proto_time.h"
 
