@@ -30,7 +30,7 @@
 #include "agent/inspect/host/host_fact.h"
 #include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/jetty/mask_secrets.h"
-#include "agent/inspect/jetty/store_address.h"
+#include "agent/inspect/jetty/session_stores.h"
 #include "agent/inspect/path/path_inspection.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "common/proto_time.h"

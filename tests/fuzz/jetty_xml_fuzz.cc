@@ -2,8 +2,7 @@
 #include <cstdint>
 #include <string>
 
-#include "agent/inspect/jetty/jetty_xml.h"
-#include "agent/inspect/jetty/store_address.h"
+#include "agent/inspect/jetty/session_stores.h"
 #include "tests/fuzz/demand.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {

@@ -9,8 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_layout.h"
-#include "agent/inspect/jetty/jetty_xml.h"
-#include "agent/inspect/jetty/store_address.h"
+#include "agent/inspect/jetty/session_stores.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "proto/inspection.pb.h"
 

@@ -1,4 +1,3 @@
-#include "agent/inspect/jetty/jetty_xml.h"
 
 #include <algorithm>
 #include <iterator>
@@ -7,7 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "agent/inspect/jetty/store_address.h"
+#include "agent/inspect/jetty/session_stores.h"
 
 namespace jettyfleet {
 namespace {

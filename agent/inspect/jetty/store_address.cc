@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/store_address.h"
-
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
@@ -8,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/inspect/jetty/session_stores.h"
 
 namespace jettyfleet {
 namespace {

@@ -27,7 +27,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
-#include "agent/inspect/jetty/store_address.h"
+#include "agent/inspect/jetty/session_stores.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {

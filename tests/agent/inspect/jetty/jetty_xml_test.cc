@@ -1,11 +1,10 @@
-#include "agent/inspect/jetty/jetty_xml.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/jetty/session_stores.h"
 
 namespace jettyfleet {
 namespace {

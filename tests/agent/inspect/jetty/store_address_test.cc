@@ -1,10 +1,9 @@
-#include "agent/inspect/jetty/store_address.h"
-
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/jetty/session_stores.h"
 
 namespace jettyfleet {
 namespace {

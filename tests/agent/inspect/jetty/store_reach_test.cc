@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/store_address.h"
-
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -18,6 +16,7 @@
 #include <thread>
 
 #include "absl/time/clock.h"
+#include "agent/inspect/jetty/session_stores.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
