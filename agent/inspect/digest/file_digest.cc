@@ -1,5 +1,3 @@
-#include "agent/inspect/digest/file_digest.h"
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/types.h>
@@ -13,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "agent/inspect/digest/tree_digest.h"
 
 namespace jettyfleet {
 namespace {

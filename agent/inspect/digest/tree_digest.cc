@@ -20,7 +20,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
-#include "agent/inspect/digest/file_digest.h"
 #include "common/archive/archive_name.h"
 #include "common/proto_time.h"
 #include "common/sha256.h"

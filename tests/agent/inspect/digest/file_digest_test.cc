@@ -1,5 +1,3 @@
-#include "agent/inspect/digest/file_digest.h"
-
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,6 +9,7 @@
 #include <fstream>
 #include <thread>
 
+#include "agent/inspect/digest/tree_digest.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {

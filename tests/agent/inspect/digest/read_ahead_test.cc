@@ -1,5 +1,3 @@
-#include "agent/inspect/digest/file_digest.h"
-
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -8,6 +6,7 @@
 #include <fstream>
 #include <string>
 
+#include "agent/inspect/digest/tree_digest.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
