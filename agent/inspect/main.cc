@@ -15,7 +15,6 @@
 #include "absl/time/clock.h"
 #include "agent/inspect/document/read_document.h"
 #include "agent/inspect/evidence/collect.h"
-#include "agent/inspect/evidence/thread_dump.h"
 #include "agent/inspect/inspect_host.h"
 #include "agent/inspect/marker/markers.h"
 #include "agent/inspect/path/path_worker.h"

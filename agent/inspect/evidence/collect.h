@@ -2,9 +2,14 @@
 #ifndef JETTYFLEET_AGENT_INSPECT_EVIDENCE_COLLECT_H_
 #define JETTYFLEET_AGENT_INSPECT_EVIDENCE_COLLECT_H_
 
+#include <sys/types.h>
+
+#include <optional>
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {
@@ -22,6 +27,19 @@ struct EvidenceOrder {
 // s, at a low priority. What is missing says why. An error: nothing could be kept. Where the unit is being stopped, or
 // has no process, nothing is, and `fact` is empty.
 absl::Status CollectEvidence(const EvidenceOrder& order, v1::EvidenceFact* fact);
+
+// What the threads of a running JVM do, by its own attach mechanism: a JRE is enough, and nothing is installed.
+
+// `own`: the process's number as it knows it itself. `directory`: its /tmp, as this process sees it.
+// The text that `jstack` prints. This process must have the JVM's own user and group: older ones answer nobody else.
+// DeadlineExceeded: it does not answer, since it is frozen, or was started without the mechanism and has written the
+// dump to its own output instead. Only the file that asks the JVM to listen is made, and removed.
+absl::StatusOr<std::string> ThreadDump(pid_t pid, const std::string& own, absl::Duration patience,
+                                       const std::string& directory);
+
+// For main: where the command line is "--thread-dump PID", becomes that process's user, prints its dump, and returns
+// the exit code.
+std::optional<int> RunThreadDump(int argc, char** argv);
 
 }  // namespace jettyfleet
 

@@ -1,5 +1,3 @@
-#include "agent/inspect/evidence/thread_dump.h"
-
 #include <fcntl.h>
 #include <poll.h>
 #include <sched.h>
@@ -22,6 +20,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "agent/guarded/credentials.h"
+#include "agent/inspect/evidence/collect.h"
 #include "common/file.h"
 #include "common/unique_fd.h"
 

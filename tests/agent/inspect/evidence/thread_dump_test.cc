@@ -1,5 +1,3 @@
-#include "agent/inspect/evidence/thread_dump.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -9,6 +7,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/evidence/collect.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
