@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "agent/link/host_watch.h"
 #include "common/log.h"
 #include "common/mutex.h"
 

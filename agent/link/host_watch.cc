@@ -1,5 +1,3 @@
-#include "agent/link/host_watch.h"
-
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -15,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
+#include "agent/link/coordinator_link.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,11 +1,10 @@
-#include "agent/link/host_watch.h"
-
 #include <gtest/gtest.h>
 #include <netinet/tcp.h>
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "agent/link/coordinator_link.h"
 #include "common/unique_fd.h"
 #include "tests/testing/agent/loopback_listener.h"
 

@@ -1,6 +1,6 @@
-#include "agent/link/host_watch.h"
-
 #include <gtest/gtest.h>
+
+#include "agent/link/coordinator_link.h"
 
 namespace jettyfleet {
 namespace {
