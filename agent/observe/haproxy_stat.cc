@@ -1,5 +1,3 @@
-#include "agent/observe/haproxy_stat.h"
-
 #include <initializer_list>
 #include <limits>
 #include <map>
@@ -10,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/observe/lb_observer.h"
 
 namespace jettyfleet {
 namespace {

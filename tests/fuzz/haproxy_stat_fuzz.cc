@@ -6,7 +6,7 @@
 
 #include "agent/haproxy/admin_socket.h"
 #include "agent/haproxy/check_headers.h"
-#include "agent/observe/haproxy_stat.h"
+#include "agent/observe/lb_observer.h"
 #include "tests/fuzz/demand.h"
 
 namespace jettyfleet {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "agent/observe/haproxy_stat.h"
+#include "agent/observe/lb_observer.h"
 #include "agent/pacemaker/tool_facts.h"
 #include "common/proto_time.h"
 #include "tests/testing/files/fixture.h"

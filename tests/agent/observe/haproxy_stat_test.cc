@@ -1,5 +1,3 @@
-#include "agent/observe/haproxy_stat.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "agent/observe/lb_observer.h"
 #include "tests/testing/files/fixture.h"
 
 namespace jettyfleet {
