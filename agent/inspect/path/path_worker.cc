@@ -99,151 +99,137 @@ int MakeMarker(int directory, const std::string& marker, const std::string& cont
 class PathProbe {
  public:
   // `who` is called when the user is needed, at most once; looking it up may block.
-  PathProbe(std::string path, std::function<absl::StatusOr<Credentials>()> who);
+  PathProbe(std::string path, std::function<absl::StatusOr<Credentials>()> who)
+      : path_(std::move(path)), who_(std::move(who)) {}
 
   // All but `source`, the disk's identity and `marked`. `writable` is by access rights alone where `mounts` are not of
   // a running unit.
-  v1::PathFact Inspect(const std::vector<Mount>& mounts);
+  v1::PathFact Inspect(const std::vector<Mount>& mounts) {
+    v1::PathFact fact;
+    fact.set_path(path_);
+    if (!absl::StartsWith(path_, "/")) {
+      fact.set_error("is not an absolute path");
+      return fact;
+    }
+    const int opened = OpenDirectory();
+    if (opened == -ENOENT) {
+      fact.set_exists(v1::ANSWER_NO);
+      return fact;
+    }
+    if (opened < 0) {
+      fact.set_error(opened == -ENOTDIR ? "is not a directory"
+                                        : absl::StrCat("cannot be opened: ", std::strerror(-opened)));
+      return fact;
+    }
+    const UniqueFd directory(opened);
+    fact.set_exists(v1::ANSWER_YES);
+    SetMount(directory.get(), mounts, &fact);
+    SetSpace(directory.get(), &fact);
+    JudgeWritable(&fact);
+    return fact;
+  }
 
   // `resource` is left empty. Each goes by the marker's name below the directory, and follows no link there. Where the
   // application may have put a link on the way to it, the marker is made as the unit's user.
-  v1::MarkerSighting Place(const std::string& marker, const std::string& content);
-  v1::MarkerSighting Look(const std::string& marker);
-  v1::MarkerSighting Remove(const std::string& marker);
+  v1::MarkerSighting Place(const std::string& marker, const std::string& content) {
+    v1::MarkerSighting sighting;
+    sighting.set_path(path_);
+    sighting.set_marker(marker);
+    const absl::StatusOr<GuardedDirectory> guarded = OpenGuardedDirectory(path_);
+    int error = guarded.ok() ? MakeMarker(guarded->fd.get(), marker, content) : EACCES;
+    if (error != 0 && error != EEXIST) {
+      if (!BecomeUser()) {
+        sighting.set_error(absl::StrCat("no marker could be left: ", user_.message()));
+        return sighting;
+      }
+      error = MakeMarker(UniqueFd(OpenPath(path_)).get(), marker, content);
+    }
+    if (error == EEXIST) return Look(marker);
+    if (error == 0) {
+      sighting.set_seen(v1::ANSWER_YES);
+    } else {
+      sighting.set_error(absl::StrCat("no marker could be left: ", std::strerror(error)));
+    }
+    return sighting;
+  }
+
+  v1::MarkerSighting Look(const std::string& marker) {
+    return InDirectory(marker, "cannot look for the marker", [&marker](int directory) {
+      return UniqueFd(openat(directory, marker.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY))
+          .ok();
+    });
+  }
+
+  v1::MarkerSighting Remove(const std::string& marker) {
+    v1::MarkerSighting sighting = InDirectory(marker, "the marker cannot be removed", [&marker](int directory) {
+      if (unlinkat(directory, marker.c_str(), 0) == 0) return true;
+      // What may only be read is told of before what is not there.
+      const int error = errno;
+      if (error == EROFS && faccessat(directory, marker.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) < 0) return false;
+      errno = error;
+      return false;
+    });
+    if (sighting.error().empty()) sighting.set_seen(v1::ANSWER_NO);
+    return sighting;
+  }
 
  private:
   // 0 or an errno. Calls `work` as who this process is, and once more as the unit's user where that is refused.
-  int AsWhoMay(const std::function<int()>& work);
+  int AsWhoMay(const std::function<int()>& work) {
+    const int error = work();
+    return IsRefusal(error) && !tried_user_ && BecomeUser() ? work() : error;
+  }
+
   // Whether `find` finds the marker in the directory; false: it has set errno.
   v1::MarkerSighting InDirectory(const std::string& marker, const char* problem,
-                                 const std::function<bool(int directory)>& find);
-  bool BecomeUser();
-  int OpenDirectory();
-  void JudgeWritable(v1::PathFact* fact);
+                                 const std::function<bool(int directory)>& find) {
+    v1::MarkerSighting sighting;
+    sighting.set_path(path_);
+    sighting.set_marker(marker);
+    const int error = AsWhoMay([&] {
+      const UniqueFd directory(OpenPath(path_));
+      return directory.get() >= 0 && find(directory.get()) ? 0 : errno;
+    });
+    if (error == 0 || error == ENOENT) {
+      sighting.set_seen(ToAnswer(error == 0));
+    } else {
+      sighting.set_error(absl::StrCat(problem, ": ", std::strerror(error)));
+    }
+    return sighting;
+  }
+
+  bool BecomeUser() {
+    if (tried_user_) return user_.ok();
+    tried_user_ = true;
+    const absl::StatusOr<Credentials> credentials = who_();
+    user_ = credentials.ok() ? TakeOn(*credentials) : credentials.status();
+    return user_.ok();
+  }
+
+  int OpenDirectory() {
+    int fd = -1;
+    const int error = AsWhoMay([&] { return (fd = OpenPath(path_)) < 0 ? errno : 0; });
+    return error == 0 ? fd : -error;
+  }
+
+  void JudgeWritable(v1::PathFact* fact) {
+    if (!BecomeUser()) {
+      fact->set_writable_error(std::string(user_.message()));
+      return;
+    }
+    // By its path, as the application goes: a directory above that it may not enter counts too.
+    const int error = faccessat(AT_FDCWD, path_.c_str(), W_OK | X_OK, AT_EACCESS) < 0 ? errno : 0;
+    if (error == 0 || IsRefusal(error) || error == EROFS) {
+      fact->set_writable(ToAnswer(error == 0));
+    }
+    if (error != 0) fact->set_writable_error(std::strerror(error));
+  }
 
   const std::string path_;
   const std::function<absl::StatusOr<Credentials>()> who_;
   absl::Status user_ = absl::UnknownError("not needed yet");
   bool tried_user_ = false;
 };
-
-PathProbe::PathProbe(std::string path, std::function<absl::StatusOr<Credentials>()> who)
-    : path_(std::move(path)), who_(std::move(who)) {}
-
-bool PathProbe::BecomeUser() {
-  if (tried_user_) return user_.ok();
-  tried_user_ = true;
-  const absl::StatusOr<Credentials> credentials = who_();
-  user_ = credentials.ok() ? TakeOn(*credentials) : credentials.status();
-  return user_.ok();
-}
-
-int PathProbe::AsWhoMay(const std::function<int()>& work) {
-  const int error = work();
-  return IsRefusal(error) && !tried_user_ && BecomeUser() ? work() : error;
-}
-
-int PathProbe::OpenDirectory() {
-  int fd = -1;
-  const int error = AsWhoMay([&] { return (fd = OpenPath(path_)) < 0 ? errno : 0; });
-  return error == 0 ? fd : -error;
-}
-
-v1::PathFact PathProbe::Inspect(const std::vector<Mount>& mounts) {
-  v1::PathFact fact;
-  fact.set_path(path_);
-  if (!absl::StartsWith(path_, "/")) {
-    fact.set_error("is not an absolute path");
-    return fact;
-  }
-  const int opened = OpenDirectory();
-  if (opened == -ENOENT) {
-    fact.set_exists(v1::ANSWER_NO);
-    return fact;
-  }
-  if (opened < 0) {
-    fact.set_error(opened == -ENOTDIR ? "is not a directory"
-                                      : absl::StrCat("cannot be opened: ", std::strerror(-opened)));
-    return fact;
-  }
-  const UniqueFd directory(opened);
-  fact.set_exists(v1::ANSWER_YES);
-  SetMount(directory.get(), mounts, &fact);
-  SetSpace(directory.get(), &fact);
-  JudgeWritable(&fact);
-  return fact;
-}
-
-void PathProbe::JudgeWritable(v1::PathFact* fact) {
-  if (!BecomeUser()) {
-    fact->set_writable_error(std::string(user_.message()));
-    return;
-  }
-  // By its path, as the application goes: a directory above that it may not enter counts too.
-  const int error = faccessat(AT_FDCWD, path_.c_str(), W_OK | X_OK, AT_EACCESS) < 0 ? errno : 0;
-  if (error == 0 || IsRefusal(error) || error == EROFS) {
-    fact->set_writable(ToAnswer(error == 0));
-  }
-  if (error != 0) fact->set_writable_error(std::strerror(error));
-}
-
-v1::MarkerSighting PathProbe::Place(const std::string& marker, const std::string& content) {
-  v1::MarkerSighting sighting;
-  sighting.set_path(path_);
-  sighting.set_marker(marker);
-  const absl::StatusOr<GuardedDirectory> guarded = OpenGuardedDirectory(path_);
-  int error = guarded.ok() ? MakeMarker(guarded->fd.get(), marker, content) : EACCES;
-  if (error != 0 && error != EEXIST) {
-    if (!BecomeUser()) {
-      sighting.set_error(absl::StrCat("no marker could be left: ", user_.message()));
-      return sighting;
-    }
-    error = MakeMarker(UniqueFd(OpenPath(path_)).get(), marker, content);
-  }
-  if (error == EEXIST) return Look(marker);
-  if (error == 0) {
-    sighting.set_seen(v1::ANSWER_YES);
-  } else {
-    sighting.set_error(absl::StrCat("no marker could be left: ", std::strerror(error)));
-  }
-  return sighting;
-}
-
-v1::MarkerSighting PathProbe::InDirectory(const std::string& marker, const char* problem,
-                                          const std::function<bool(int directory)>& find) {
-  v1::MarkerSighting sighting;
-  sighting.set_path(path_);
-  sighting.set_marker(marker);
-  const int error = AsWhoMay([&] {
-    const UniqueFd directory(OpenPath(path_));
-    return directory.get() >= 0 && find(directory.get()) ? 0 : errno;
-  });
-  if (error == 0 || error == ENOENT) {
-    sighting.set_seen(ToAnswer(error == 0));
-  } else {
-    sighting.set_error(absl::StrCat(problem, ": ", std::strerror(error)));
-  }
-  return sighting;
-}
-
-v1::MarkerSighting PathProbe::Look(const std::string& marker) {
-  return InDirectory(marker, "cannot look for the marker", [&marker](int directory) {
-    return UniqueFd(openat(directory, marker.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)).ok();
-  });
-}
-
-v1::MarkerSighting PathProbe::Remove(const std::string& marker) {
-  v1::MarkerSighting sighting = InDirectory(marker, "the marker cannot be removed", [&marker](int directory) {
-    if (unlinkat(directory, marker.c_str(), 0) == 0) return true;
-    // What may only be read is told of before what is not there.
-    const int error = errno;
-    if (error == EROFS && faccessat(directory, marker.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) < 0) return false;
-    errno = error;
-    return false;
-  });
-  if (sighting.error().empty()) sighting.set_seen(v1::ANSWER_NO);
-  return sighting;
-}
 
 constexpr absl::Duration kPathDeadline = absl::Seconds(2);
 constexpr std::size_t kStatusLimitBytes = 1 << 20;
