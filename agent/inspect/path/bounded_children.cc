@@ -1,5 +1,3 @@
-#include "agent/inspect/path/path_worker.h"
-
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
@@ -13,7 +11,9 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/path/path_worker.h"
 #include "common/clock.h"
+#include "common/unique_fd.h"
 
 namespace jettyfleet {
 namespace {
@@ -23,7 +23,7 @@ constexpr int kAnswerDescriptor = 3;
 
 struct Child {
   pid_t pid = -1;
-  int fd = -1;
+  UniqueFd fd;
   std::string text;
   int start_error = 0;
 };
@@ -63,25 +63,21 @@ Child Start(std::size_t index, const std::function<std::string(std::size_t)>& wo
   if (child.pid == 0) Work(ends[1], index, work);
   if (child.pid < 0) child.start_error = errno;
   close(ends[1]);
-  child.fd = ends[0];
-  if (child.pid < 0) {
-    close(child.fd);
-    child.fd = -1;
-  }
+  child.fd = UniqueFd(ends[0]);
+  if (child.pid < 0) child.fd = UniqueFd();
   return child;
 }
 
 // At its end the descriptor is -1.
 void ReadSome(Child* child) {
   char buffer[65536];
-  const ssize_t got = read(child->fd, buffer, sizeof buffer);
+  const ssize_t got = read(child->fd.get(), buffer, sizeof buffer);
   if (got < 0 && errno == EINTR) return;
   if (got > 0 && child->text.size() < kAnswerBytes) {
     child->text.append(buffer, static_cast<std::size_t>(got));
     return;
   }
-  close(child->fd);
-  child->fd = -1;
+  child->fd = UniqueFd();
 }
 
 bool Whole(const Child& child) {
@@ -95,7 +91,7 @@ absl::StatusOr<std::string> Answer(const Child& child, absl::Duration deadline) 
   }
   const std::optional<std::vector<std::string>> frames = ReadFrames(child.text);
   if (frames.has_value() && frames->size() == 1) return frames->front();
-  if (child.fd >= 0) {
+  if (child.fd.ok()) {
     return absl::DeadlineExceededError(absl::StrCat("does not answer within ", absl::FormatDuration(deadline)));
   }
   return absl::InternalError("the process that looked at it died");
@@ -114,8 +110,8 @@ std::vector<absl::StatusOr<std::string>> RunInChildren(std::size_t count,
     std::vector<Child*> owners;
     for (Child& child : children) {
       // Not until its end: it may hang in closing what it had open.
-      if (child.fd < 0 || Whole(child)) continue;
-      polled.push_back({child.fd, POLLIN, 0});
+      if (!child.fd.ok() || Whole(child)) continue;
+      polled.push_back({child.fd.get(), POLLIN, 0});
       owners.push_back(&child);
     }
     const absl::Duration left = until - SystemClock().MonotonicNow();
@@ -129,7 +125,6 @@ std::vector<absl::StatusOr<std::string>> RunInChildren(std::size_t count,
   std::vector<absl::StatusOr<std::string>> answers;
   for (Child& child : children) {
     answers.push_back(Answer(child, deadline));
-    if (child.fd >= 0) close(child.fd);
     if (child.pid < 0) continue;
     if (!answers.back().ok()) kill(child.pid, SIGKILL);
     // What has not ended by now is left to whoever inherits it: waiting for it might take for ever.
