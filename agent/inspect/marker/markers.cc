@@ -35,17 +35,16 @@ PathJob JobFor(PathJob::Kind kind, const UnitState& unit, std::vector<std::strin
 }
 
 // One for each marker of the job's path `index`, whatever came back.
-std::vector<v1::MarkerSighting> SightingsOf(const PathJob& job, std::size_t index,
-                                            const absl::StatusOr<std::string>& answer) {
+void AddSightings(const PathJob& job, std::size_t index, const absl::StatusOr<std::string>& answer,
+                  std::vector<v1::MarkerSighting>* sightings) {
   v1::ActionResult result;
   std::string why(answer.status().message());
   if (answer.ok() &&
       (!result.ParseFromString(*answer) || result.sightings().size() != static_cast<int>(job.markers.size()))) {
     why = "the path worker's answer cannot be read";
   }
-  std::vector<v1::MarkerSighting> sightings;
   for (std::size_t i = 0; i < job.markers.size(); ++i) {
-    v1::MarkerSighting sighting;
+    v1::MarkerSighting& sighting = sightings->emplace_back();
     if (why.empty()) {
       sighting = result.sightings(static_cast<int>(i));
     } else {
@@ -53,17 +52,13 @@ std::vector<v1::MarkerSighting> SightingsOf(const PathJob& job, std::size_t inde
       sighting.set_marker(job.markers[i]);
       sighting.set_error(why);
     }
-    sightings.push_back(std::move(sighting));
   }
-  return sightings;
 }
 
 std::vector<v1::MarkerSighting> Carry(const PathJob& job) {
   const std::vector<absl::StatusOr<std::string>> answers = AskPathWorker(job);
   std::vector<v1::MarkerSighting> sightings;
-  for (std::size_t i = 0; i < answers.size(); ++i) {
-    for (v1::MarkerSighting& sighting : SightingsOf(job, i, answers[i])) sightings.push_back(std::move(sighting));
-  }
+  for (std::size_t i = 0; i < answers.size(); ++i) AddSightings(job, i, answers[i], &sightings);
   return sightings;
 }
 
@@ -190,9 +185,7 @@ std::vector<v1::MarkerSighting> LookForMarkers(const MarkerOptions& options, con
       found = Carry(job);
     } else {
       for (std::size_t i = 0; i < job.paths.size(); ++i) {
-        for (v1::MarkerSighting& sighting : SightingsOf(job, i, absl::UnavailableError(unit.facts.error()))) {
-          found.push_back(std::move(sighting));
-        }
+        AddSightings(job, i, absl::UnavailableError(unit.facts.error()), &found);
       }
     }
     for (v1::MarkerSighting& sighting : found) {
