@@ -4,6 +4,7 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -30,10 +31,7 @@ std::string Lines(const std::string& text, Keep keep) {
 }
 
 bool SaysHow(absl::string_view line) {
-  for (const absl::string_view word : kSaving) {
-    if (absl::StrContains(line, word)) return true;
-  }
-  return false;
+  return absl::c_any_of(kSaving, [line](absl::string_view word) { return absl::StrContains(line, word); });
 }
 
 // Empty: a program of the system's.

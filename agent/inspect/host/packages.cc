@@ -1,9 +1,8 @@
-#include "agent/inspect/host/host_fact.h"
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +15,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/inspect/host/host_fact.h"
 #include "common/run_command.h"
 #include "common/text.h"
 
@@ -26,10 +26,7 @@ constexpr uint64_t kMaxSize = 256 << 20;
 constexpr std::size_t kMaxLine = 4096;
 
 bool IsNumber(absl::string_view text) {
-  for (const char c : text) {
-    if (!absl::ascii_isdigit(c)) return false;
-  }
-  return !text.empty();
+  return !text.empty() && std::all_of(text.begin(), text.end(), absl::ascii_isdigit);
 }
 
 // Takes the file line by line: a paragraph a package, and what is longer than a name or version can be is left out.

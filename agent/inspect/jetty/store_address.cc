@@ -1,5 +1,6 @@
 #include <cstddef>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
@@ -46,10 +47,7 @@ StoreAddress Unknown(absl::string_view kind, absl::string_view why) {
 
 bool IsHost(absl::string_view host) {
   if (host.empty() || host.size() > kMaxHost) return false;
-  for (const char c : host) {
-    if (!absl::ascii_isalnum(c) && c != '.' && c != '-' && c != '_' && c != ':' && c != '%') return false;
-  }
-  return true;
+  return absl::c_all_of(host, [](char c) { return absl::ascii_isalnum(c) || absl::StrContains(".-_:%", c); });
 }
 
 std::vector<StoreAddress> ParseServers(absl::string_view servers, const Scheme& scheme) {

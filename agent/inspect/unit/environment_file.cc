@@ -1,5 +1,6 @@
 #include "agent/inspect/unit/environment_file.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "absl/strings/ascii.h"
@@ -29,10 +30,7 @@ class Reader {
 
 bool IsName(absl::string_view name) {
   if (name.empty() || absl::ascii_isdigit(name[0])) return false;
-  for (const char c : name) {
-    if (!absl::ascii_isalnum(c) && c != '_') return false;
-  }
-  return true;
+  return std::all_of(name.begin(), name.end(), [](char c) { return absl::ascii_isalnum(c) || c == '_'; });
 }
 
 std::string SingleQuoted(Reader* reader) {
