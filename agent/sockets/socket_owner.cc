@@ -104,10 +104,12 @@ std::vector<std::string> GroupsUnder(const std::string& directory) {
   std::error_code error;
   if (!std::filesystem::is_directory(directory, error)) return groups;
   groups.push_back(directory);
-  std::filesystem::recursive_directory_iterator entries(directory, error);
-  for (; !error && entries != std::filesystem::recursive_directory_iterator(); entries.increment(error)) {
-    std::error_code unseen;
-    if (entries->is_directory(unseen) && groups.size() < kMostGroups) groups.push_back(entries->path().string());
+  // Each is listed by itself: one that is removed meanwhile must not hide the others.
+  for (std::size_t i = 0; i < groups.size(); ++i) {
+    std::filesystem::directory_iterator entry(groups[i], error), end;
+    for (; !error && entry != end && groups.size() < kMostGroups; entry.increment(error)) {
+      if (std::error_code unseen; entry->is_directory(unseen)) groups.push_back(entry->path().string());
+    }
   }
   return groups;
 }
