@@ -45,23 +45,7 @@ Task<v1::ActionResult> UndoWeightLease(Tools& tools, LeaseStore& leases, v1::Lea
 // and, with a state file, keeps the port (seen on 2.6): the configuration has to say the same.
 Task<v1::ActionResult> SetLbAddress(Tools& tools, v1::SetLbAddress act);
 
-// What one HAProxy server is told at run time, and what it says to that.
-
-// HAProxy's answer to what had no effect, for a message, with what to do where that is known.
-std::string WhatItSaid(const std::string& answer);
-
 Task<absl::StatusOr<LbServerState>> ReadServerState(Tools& tools, std::string backend, std::string server);
-
-// As CheckOneProcess says (agent/haproxy/admin_socket.h); or why HAProxy does not tell.
-Task<absl::Status> CheckProcesses(Tools& tools);
-
-// Sets it and reads it back. FailedPrecondition: HAProxy said no, or did something else.
-Task<absl::Status> SetServerState(Tools& tools, std::string backend, std::string server,
-                                  v1::LbServerFact::AdminState state);
-
-// After ready or drain: has HAProxy wait for its own next checks, as SetLbServer.until_checked says. False: it makes
-// none, or said no, and takes the server for what it did before.
-Task<bool> AwaitCheck(Tools& tools, std::string backend, std::string server, v1::LbServerFact::AdminState state);
 
 }  // namespace jettyfleet
 
