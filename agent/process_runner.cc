@@ -33,21 +33,48 @@ class ChildOutput {
   ~ChildOutput() { Stop(); }
 
   // Returns 0 or an errno. On 0 `*write_end` is the child's side, to be closed here once the child has it.
-  int Open(sd_event* event, std::size_t limit_bytes, UniqueFd* write_end);
+  int Open(sd_event* event, std::size_t limit_bytes, UniqueFd* write_end) {
+    limit_bytes_ = limit_bytes;
+    if (const int error = OpenPipe(&fd_, write_end); error != 0) return error;
+    return std::max(0, -sd_event_add_io(event, &source_, fd_.get(), EPOLLIN, &ChildOutput::OnReadable, this));
+  }
 
   // Takes what is there without waiting for more, then stops. A pipe holds little, so this ends soon even where a
   // process that left the group goes on writing.
-  void Drain();
+  void Drain() {
+    for (int turn = 0; turn < kDrainTurns && source_ != nullptr && ReadOnce(); ++turn) {
+    }
+    Stop();
+  }
 
   bool overflowed() const { return overflowed_; }
   std::string TakeText() { return std::move(text_); }
 
  private:
   // One buffer a turn of the loop, so that a child that never stops writing starves nobody.
-  static int OnReadable(sd_event_source*, int, uint32_t, void* output);
+  static int OnReadable(sd_event_source*, int, uint32_t, void* output) {
+    static_cast<ChildOutput*>(output)->ReadOnce();
+    return 0;
+  }
+
   // False: nothing there now.
-  bool ReadOnce();
-  void Stop();
+  bool ReadOnce() {
+    char buffer[65536];
+    const ssize_t got = read(fd_.get(), buffer, sizeof buffer);
+    if (got < 0 && errno == EINTR) return true;
+    if (got < 0 && errno == EAGAIN) return false;
+    if (got <= 0) {
+      Stop();
+      return false;
+    }
+    const std::size_t size = static_cast<std::size_t>(got);
+    const std::size_t keep = std::min(size, limit_bytes_ - text_.size());
+    text_.append(buffer, keep);
+    overflowed_ = overflowed_ || keep < size;
+    return true;
+  }
+
+  void Stop() { source_ = sd_event_source_disable_unref(source_); }
 
   UniqueFd fd_;
   sd_event_source* source_ = nullptr;
@@ -55,41 +82,6 @@ class ChildOutput {
   std::string text_;
   bool overflowed_ = false;
 };
-
-int ChildOutput::Open(sd_event* event, std::size_t limit_bytes, UniqueFd* write_end) {
-  limit_bytes_ = limit_bytes;
-  if (const int error = OpenPipe(&fd_, write_end); error != 0) return error;
-  return std::max(0, -sd_event_add_io(event, &source_, fd_.get(), EPOLLIN, &ChildOutput::OnReadable, this));
-}
-
-void ChildOutput::Drain() {
-  for (int turn = 0; turn < kDrainTurns && source_ != nullptr && ReadOnce(); ++turn) {
-  }
-  Stop();
-}
-
-int ChildOutput::OnReadable(sd_event_source*, int, uint32_t, void* output) {
-  static_cast<ChildOutput*>(output)->ReadOnce();
-  return 0;
-}
-
-bool ChildOutput::ReadOnce() {
-  char buffer[65536];
-  const ssize_t got = read(fd_.get(), buffer, sizeof buffer);
-  if (got < 0 && errno == EINTR) return true;
-  if (got < 0 && errno == EAGAIN) return false;
-  if (got <= 0) {
-    Stop();
-    return false;
-  }
-  const std::size_t size = static_cast<std::size_t>(got);
-  const std::size_t keep = std::min(size, limit_bytes_ - text_.size());
-  text_.append(buffer, keep);
-  overflowed_ = overflowed_ || keep < size;
-  return true;
-}
-
-void ChildOutput::Stop() { source_ = sd_event_source_disable_unref(source_); }
 
 class Runner;
 
