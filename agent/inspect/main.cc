@@ -17,7 +17,7 @@
 #include "agent/inspect/evidence/collect.h"
 #include "agent/inspect/inspect_host.h"
 #include "agent/inspect/marker/markers.h"
-#include "agent/inspect/path/path_worker.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "agent/valid_text.h"
 #include "common/proto_time.h"
 #include "common/version.h"

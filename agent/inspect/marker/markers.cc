@@ -8,7 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "agent/inspect/path/mountinfo.h"
-#include "agent/inspect/path/path_worker.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "common/proto_time.h"
 #include "proto/action.pb.h"

@@ -11,7 +11,7 @@
 #include <optional>
 
 #include "absl/strings/str_cat.h"
-#include "agent/inspect/path/path_worker.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "common/clock.h"
 #include "common/unique_fd.h"
 

@@ -11,7 +11,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "agent/inspect/path/mountinfo.h"
-#include "agent/inspect/path/path_worker.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,5 +1,3 @@
-#include "agent/inspect/path/path_worker.h"
-
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -11,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/time.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "common/run_command.h"
 
 namespace jettyfleet {

@@ -1,5 +1,3 @@
-#include "agent/inspect/path/path_worker.h"
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -23,6 +21,7 @@
 #include "agent/guarded/credentials.h"
 #include "agent/guarded/guarded_path.h"
 #include "agent/inspect/path/mountinfo.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "common/file.h"
 #include "common/unique_fd.h"
 #include "proto/action.pb.h"

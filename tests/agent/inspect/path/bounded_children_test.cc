@@ -1,5 +1,3 @@
-#include "agent/inspect/path/path_worker.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -15,6 +13,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "agent/inspect/path/path_inspection.h"
 #include "common/clock.h"
 
 namespace jettyfleet {

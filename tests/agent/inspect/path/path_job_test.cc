@@ -1,5 +1,3 @@
-#include "agent/inspect/path/path_worker.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +6,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "agent/inspect/path/path_inspection.h"
 
 namespace jettyfleet {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <optional>
 
-#include "agent/inspect/path/path_worker.h"
+#include "agent/inspect/path/path_inspection.h"
 
 int main(int argc, char** argv) {
   if (const std::optional<int> worker = jettyfleet::RunPathWorker(argc, argv); worker.has_value()) return *worker;
