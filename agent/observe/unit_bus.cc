@@ -13,7 +13,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
-#include "agent/inspect/unit/system_bus.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "common/log.h"
 #include "common/proto_time.h"

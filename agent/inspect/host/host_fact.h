@@ -9,7 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
-#include "agent/inspect/unit/system_bus.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "proto/inspection.pb.h"
 
 namespace jettyfleet {

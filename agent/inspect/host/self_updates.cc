@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_split.h"
 #include "agent/inspect/host/host_fact.h"
-#include "agent/inspect/unit/system_bus.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "common/file.h"
 #include "common/run_command.h"
 

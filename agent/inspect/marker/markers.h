@@ -9,7 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "agent/inspect/unit/system_bus.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "proto/inspection.pb.h"
 #include "proto/marker_record.pb.h"

@@ -1,11 +1,10 @@
-#include "agent/inspect/unit/system_bus.h"
-
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
 
 #include "absl/strings/str_cat.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "common/clock.h"
 
 namespace jettyfleet {

@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "agent/inspect/unit/system_bus.h"
+#include "agent/inspect/unit/unit_reader.h"
 
 namespace jettyfleet {
 

@@ -1,5 +1,3 @@
-#include "agent/inspect/unit/system_bus.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>
@@ -11,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "tests/agent/inspect/testing/threaded_systemd.h"
 
 namespace jettyfleet {
