@@ -14,7 +14,7 @@
 #include "absl/time/time.h"
 #include "agent/archive/archive_acts.h"
 #include "agent/guarded/credentials.h"
-#include "agent/inspect/jetty/jetty_layout.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "common/run_command.h"
 #include "common/text.h"
 

@@ -15,7 +15,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "agent/guarded/guarded_path.h"
-#include "agent/inspect/jetty/jetty_layout.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/unit/environment_file.h"
 
 namespace jettyfleet {

@@ -28,7 +28,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "agent/guarded/credentials.h"
-#include "agent/inspect/jetty/jetty_layout.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/jetty/mask_secrets.h"
 #include "common/file.h"
 #include "common/run_command.h"

@@ -9,7 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "agent/inspect/jetty/jetty_layout.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "proto/configuration.pb.h"
 

@@ -16,7 +16,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
-#include "agent/inspect/jetty/jetty_layout.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/jetty/mask_secrets.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "agent/json_file.h"

@@ -14,7 +14,6 @@
 #include "absl/strings/str_cat.h"
 #include "agent/guarded/credentials.h"
 #include "agent/guarded/guarded_path.h"
-#include "agent/inspect/jetty/jetty_layout.h"
 #include "agent/inspect/jetty/session_stores.h"
 #include "agent/inspect/jetty/start_files.h"
 #include "common/file.h"

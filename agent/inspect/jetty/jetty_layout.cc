@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/jetty_layout.h"
-
 #include <limits.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -16,6 +14,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/unit/environment_file.h"
 #include "common/file.h"
 

@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/jetty_layout.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -8,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/str_join.h"
+#include "agent/inspect/jetty/jetty_facts.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {

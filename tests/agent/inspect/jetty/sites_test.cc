@@ -10,7 +10,6 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "agent/inspect/jetty/jetty_facts.h"
-#include "agent/inspect/jetty/jetty_layout.h"
 #include "agent/inspect/jetty/start_files.h"
 #include "tests/testing/files/fixture.h"
 #include "tests/testing/files/temporary_directory.h"
