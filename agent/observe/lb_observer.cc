@@ -10,7 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "agent/haproxy/admin_socket.h"
-#include "agent/sockets/socket_owner.h"
+#include "agent/sockets/listeners.h"
 #include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
 

@@ -13,7 +13,6 @@
 
 #include "agent/loop.h"
 #include "agent/sockets/listeners.h"
-#include "agent/sockets/socket_owner.h"
 #include "common/unique_fd.h"
 #include "proto/observation.pb.h"
 

@@ -1,5 +1,3 @@
-#include "agent/sockets/socket_owner.h"
-
 #include <dirent.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -15,6 +13,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "agent/sockets/listeners.h"
 
 namespace jettyfleet {
 namespace {

@@ -23,7 +23,7 @@
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "agent/act/outcome.h"
-#include "agent/sockets/socket_owner.h"
+#include "agent/sockets/listeners.h"
 #include "common/file.h"
 #include "common/text.h"
 #include "common/unique_fd.h"

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
-#include "agent/sockets/socket_owner.h"
+#include "agent/sockets/listeners.h"
 
 namespace jettyfleet {
 

@@ -13,7 +13,6 @@
 #include "agent/act/fault/packet_filter.h"
 #include "agent/act/outcome.h"
 #include "agent/sockets/listeners.h"
-#include "agent/sockets/socket_owner.h"
 #include "common/drill/actions.h"
 #include "common/proto_time.h"
 #include "common/text.h"

@@ -7,7 +7,7 @@
 #include <csignal>
 #include <cstdlib>
 
-#include "agent/sockets/socket_owner.h"
+#include "agent/sockets/listeners.h"
 #include "tests/testing/agent/loopback_listener.h"
 
 namespace jettyfleet {

@@ -1,5 +1,3 @@
-#include "agent/sockets/socket_owner.h"
-
 #include <gtest/gtest.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -11,6 +9,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "agent/sockets/listeners.h"
 #include "tests/testing/agent/loopback_listener.h"
 #include "tests/testing/files/temporary_directory.h"
 
