@@ -18,7 +18,6 @@
 #include "common/tls/tls_files.h"
 #include "common/upgrade.h"
 #include "common/version.h"
-#include "coordinator/backup/old_journal.h"
 #include "coordinator/backup/restore_backup.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/host_history.h"

@@ -1,4 +1,4 @@
-#include "coordinator/backup/old_journal.h"
+#include "coordinator/backup/restore_backup.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
