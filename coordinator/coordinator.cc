@@ -33,7 +33,6 @@
 #include "coordinator/http/http_server.h"
 #include "coordinator/journal/sqlite_journal.h"
 #include "coordinator/notice/notices.h"
-#include "coordinator/notice/visit_notices.h"
 #include "coordinator/probe/alert_query.h"
 #include "coordinator/probe/http_traffic_probe.h"
 #include "coordinator/rolling/operation_news.h"

@@ -10,6 +10,7 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/operation.h"
 #include "coordinator/rolling/operation_news.h"
 #include "proto/notice.pb.h"
 #include "proto/schedule.pb.h"
@@ -53,6 +54,22 @@ class Conditions {
   std::set<std::string> held_;                        // clusters; since the last News
   std::set<std::string> silent_;                      // the same, of those that have a silent instance
   absl::Duration next_look_;
+};
+
+// Of a node that somebody had taken out by hand, and has given back: what was told at its visit lasts until then.
+v1::Notice NoticeOfReturn(const std::string& cluster, const std::string& node, const v1::MaintenanceFact& task);
+
+// Tells, while operations run, which node is out of service just now and when it is back at the latest: for who would
+// otherwise take it for an outage; and of a rollout that waits for a person.
+// Owned by who tells. Another coordinator's begins anew: a visit may be told of twice, and its end once more.
+class VisitNotices {
+ public:
+  // What has begun, been prolonged or ended since the last call with that operation.
+  std::vector<v1::Notice> News(const Operation& operation, const ClusterView& view, absl::Time now);
+
+ private:
+  std::map<std::string, std::map<std::string, absl::Time>> told_;  // by operation and node: until when
+  std::set<std::string> paused_;                                   // operations of which that was told
 };
 
 }  // namespace jettyfleet

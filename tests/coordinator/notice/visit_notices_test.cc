@@ -1,4 +1,4 @@
-#include "coordinator/notice/visit_notices.h"
+#include "coordinator/notice/notices.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
