@@ -11,10 +11,17 @@
 #include <utility>
 #include <vector>
 
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "proto/description.pb.h"
 #include "proto/wave.pb.h"
 
 namespace jettyfleet {
+
+// The names of `clusters`, wave by wave, in their order; a wave that nobody is left for is none. `waves` as FleetSpec
+// has them. InvalidArgument, in one line, names the wave that cannot be read or asks for fewer than the one before.
+absl::StatusOr<std::vector<std::vector<std::string>>> SplitIntoWaves(
+    const std::vector<const v1::ClusterDescription*>& clusters, const std::vector<std::string>& waves);
 
 // What can be seen of one cluster now.
 struct ClusterNow {

@@ -19,7 +19,6 @@
 #include "coordinator/schedule/calendar_event.h"
 #include "coordinator/verify/judge.h"
 #include "coordinator/verify/readiness.h"
-#include "coordinator/wave/split.h"
 
 namespace jettyfleet {
 namespace {

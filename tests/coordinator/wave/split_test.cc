@@ -1,4 +1,4 @@
-#include "coordinator/wave/split.h"
+#include "coordinator/wave/fleet_run.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
