@@ -2,6 +2,7 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_NOTICE_NOTICE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_NOTICE_NOTICE_DESK_H_
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -10,6 +11,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "common/clock.h"
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/registry.h"
@@ -93,6 +95,12 @@ class NoticeDesk {
   bool sending_ = false;
   std::string complaint_;  // the last that was logged
 };
+
+// The coordinator's side of the socket of jettyfleet-notify.
+// Blocks until everybody was told or given up, `timeout` at most, or until `stop`. Unavailable: nobody listens at
+// `socket`, or there was no answer; the message says what to look at.
+absl::StatusOr<v1::NoticeAnswer> SendNotice(const std::string& socket, const v1::Notice& notice, absl::Duration timeout,
+                                            const std::atomic<bool>& stop);
 
 }  // namespace jettyfleet
 

@@ -8,6 +8,7 @@
 #include "common/description/validate.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "common/run_command.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/verify/judge.h"
@@ -26,6 +27,10 @@ constexpr int kMostOpenings = 1000;
 
 constexpr char kOfCluster[] = "schedules/";
 constexpr char kPause[] = "schedules-paused";
+
+constexpr int kTimesAtOnce = 64;
+constexpr absl::Duration kLongestAnswer = absl::Seconds(10);
+constexpr std::size_t kMostPrinted = 64 << 10;
 
 }  // namespace
 
@@ -323,6 +328,23 @@ absl::Status ScheduleDesk::RunNow(const v1::RunScheduleRequest& request, const s
   if (!started.ok()) cluster.scheduler.ForgetRun(spec->schedule());
   Keep(request.cluster(), &cluster);
   return started;
+}
+
+absl::StatusOr<std::vector<OpeningTime>> AskCalendar(const std::string& opens, absl::Time after) {
+  const CalendarEvent event = ParseCalendarEvent(opens, HostTimeZone());
+  const CommandOutput answer = RunCommand(CalendarCommand(event, absl::ToCivilSecond(after, event.zone), kTimesAtOnce),
+                                          kLongestAnswer, kMostPrinted, {.text = "", .environment = {"TZ=UTC"}});
+  if (!answer.status.ok()) {
+    return absl::UnavailableError(absl::StrCat("the next times of schedules are unknown: ", answer.status.message()));
+  }
+  if (answer.exit_code != 0) return absl::InvalidArgumentError(NoCalendarEvent(opens));
+  const auto times = ParseCalendarAnswer(answer.out);
+  if (!times.ok()) return times.status();
+  std::vector<OpeningTime> openings;
+  for (const absl::CivilSecond time : *times) {
+    openings.push_back(ToOpeningTime(time, event.zone));
+  }
+  return openings;
 }
 
 }  // namespace jettyfleet

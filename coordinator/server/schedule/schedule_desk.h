@@ -10,11 +10,13 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "common/clock.h"
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/rolling/operation_news.h"
+#include "coordinator/schedule/calendar_event.h"
 #include "coordinator/schedule/scheduler.h"
 #include "proto/schedule.pb.h"
 
@@ -110,6 +112,12 @@ class ScheduleDesk {
   std::map<std::string, Times> times_;  // by the timetable's keys
   absl::TimeZone zone_;                 // the host's, by which the timetable was made
 };
+
+// Asks systemd when a calendar event comes.
+// The next openings after `after`, ascending, as many as are worth one question; empty: it never comes again.
+// InvalidArgument: it is no calendar event; the message says what it might be. Unavailable: systemd-analyze cannot
+// tell. Blocks for some 20 ms: not for the core thread.
+absl::StatusOr<std::vector<OpeningTime>> AskCalendar(const std::string& opens, absl::Time after);
 
 }  // namespace jettyfleet
 

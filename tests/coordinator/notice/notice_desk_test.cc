@@ -7,7 +7,6 @@
 #include <future>
 #include <thread>
 
-#include "coordinator/server/notice/send_notice.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/files/temporary_directory.h"
 #include "tests/testing/journal/memory_note_store.h"

@@ -10,7 +10,6 @@
 
 #include "common/proto_time.h"
 #include "common/run_command.h"
-#include "coordinator/server/schedule/calendar.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/journal/memory_note_store.h"
 
