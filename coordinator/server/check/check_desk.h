@@ -16,7 +16,6 @@
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/registry.h"
 #include "coordinator/server/agent/agents.h"
-#include "coordinator/server/check/check_actions.h"
 #include "coordinator/server/check/check_run.h"
 #include "proto/check.pb.h"
 

@@ -1,4 +1,4 @@
-#include "coordinator/server/check/check_actions.h"
+#include "coordinator/server/check/check_run.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
