@@ -5,6 +5,7 @@
 #include <atomic>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/clock.h"
 #include "common/tls/deny_list.h"
@@ -21,12 +23,42 @@
 #include "coordinator/journal/stores.h"
 #include "coordinator/page/address.h"
 #include "coordinator/page/views.h"
-#include "coordinator/server/page/page_sessions.h"
 #include "proto/fleet.pb.h"
 #include "proto/operation.pb.h"
+#include "proto/page.pb.h"
 #include "proto/schedule.pb.h"
 
 namespace jettyfleet {
+
+// How long an invitation can be taken.
+inline constexpr absl::Duration kInvitation = absl::Minutes(1);
+// However long the certificate is good for.
+inline constexpr absl::Duration kLongestSession = absl::Hours(24 * 7);
+
+// Who is signed in to the page.
+// Core thread only. Sessions outlive the coordinator's process; of their secrets only digests are stored.
+class PageSessions {
+ public:
+  explicit PageSessions(NoteStore& notes) : notes_(notes) {}
+
+  // Reads those that are stored.
+  absl::Status Open();
+
+  // A word that SignIn takes once, within kInvitation. ResourceExhausted: too many have not been taken yet.
+  absl::StatusOr<std::string> Invite(const v1::PageHolder& holder, absl::Time now);
+  // The session's secret. NotFound: nobody was invited by that word, or it has been used, or it is too late.
+  absl::StatusOr<std::string> SignIn(const std::string& word, absl::Time now);
+  // nullptr: it is no session's, or that one is over.
+  const v1::PageHolder* Find(const std::string& secret, absl::Time now) const;
+  void End(const std::string& secret);
+
+ private:
+  void Forget(absl::Time now);
+
+  NoteStore& notes_;
+  std::map<std::string, std::pair<v1::PageHolder, absl::Time>> invited_;  // by digest; until when
+  std::map<std::string, v1::PageHolder> sessions_;                        // by digest
+};
 
 // Owned by the Coordinator. Core thread only, but for Answer. It changes nothing but its own sessions.
 class PageDesk {
