@@ -12,7 +12,6 @@
 #include "common/archive/archive_content.h"
 #include "common/archive/archive_name.h"
 #include "common/identity.h"
-#include "coordinator/archive/archive_push.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/rpc/response_stream.h"
 #include "proto/archive.pb.h"

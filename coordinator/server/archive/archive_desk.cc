@@ -59,6 +59,21 @@ void Discard(PartFile& part) {
 
 }  // namespace
 
+absl::Status ArchivePush::Write(absl::string_view data) {
+  if (data.size() > kArchiveChunkBytes) {
+    return absl::InvalidArgumentError(absl::StrCat("a chunk of ", data.size(), " bytes; at most ", kArchiveChunkBytes));
+  }
+  const uint64_t present = part_ == nullptr ? entry_.size() : part_->size();
+  if (data.size() > entry_.size() - present) {
+    return absl::InvalidArgumentError(absl::StrCat("more content than the ", entry_.size(), " bytes announced"));
+  }
+  absl::Status written = store_.CheckFree(data.size());
+  if (written.ok()) written = part_->Append(data);
+  if (absl::IsResourceExhausted(written)) Discard(*part_);
+  if (written.ok()) moved_bytes_ += data.size();
+  return written;
+}
+
 void ArchiveDesk::Start() {
   loop_.Post([this] {
     Collect();
@@ -67,27 +82,24 @@ void ArchiveDesk::Start() {
 }
 
 void ArchiveDesk::Hold(const std::string& operation_id, const std::string& cluster, std::vector<std::string> sha256s) {
-  loop_.Post([this, operation_id, held = Held{cluster, std::move(sha256s)}] { held_[operation_id] = held; });
+  const Held held{cluster, std::set<std::string>(sha256s.begin(), sha256s.end())};
+  loop_.Post([this, operation_id, held] { held_[operation_id] = held; });
 }
 
 void ArchiveDesk::Release(const std::string& operation_id) {
   loop_.Post([this, operation_id] { held_.erase(operation_id); });
 }
 
-bool ArchiveDesk::Held::Has(const std::string& sha256) const {
-  return std::find(sha256s.begin(), sha256s.end(), sha256) != sha256s.end();
-}
-
 std::string ArchiveDesk::HolderOf(const std::string& sha256) const {
   for (const auto& [operation, held] : held_) {
-    if (held.Has(sha256)) return operation;
+    if (held.sha256s.contains(sha256)) return operation;
   }
   return "";
 }
 
 bool ArchiveDesk::IsFor(const std::string& cluster, const std::string& sha256) const {
   return !cluster.empty() && std::any_of(held_.begin(), held_.end(), [&](const auto& operation) {
-    return operation.second.cluster == cluster && operation.second.Has(sha256);
+    return operation.second.cluster == cluster && operation.second.sha256s.contains(sha256);
   });
 }
 

@@ -2,22 +2,50 @@
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ARCHIVE_ARCHIVE_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ARCHIVE_ARCHIVE_DESK_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/strings/string_view.h"
+#include "common/archive/part_file.h"
 #include "common/clock.h"
-#include "coordinator/archive/archive_push.h"
 #include "coordinator/archive/archive_table.h"
 #include "coordinator/archive/content_store.h"
 #include "coordinator/core/core_loop.h"
 #include "proto/archive.pb.h"
 
 namespace jettyfleet {
+
+// One push on its way: where it stands, and what it may still bring.
+// Made by the ArchiveDesk, owned by the stream that brings it; the archive thread's only. What has arrived stays on
+// disk when it ends early, and the next push goes on from there.
+class ArchivePush {
+ public:
+  // `part` is null where all of the content is stored already. `store` outlives it.
+  ArchivePush(ContentStore& store, v1::ArchiveEntry entry, std::unique_ptr<PartFile> part)
+      : store_(store), entry_(std::move(entry)), part_(std::move(part)) {}
+
+  // The next bytes. InvalidArgument: more than was announced, or than a message may hold. ResourceExhausted: no room;
+  // what had arrived is removed then, because the disk needs it more.
+  absl::Status Write(absl::string_view data);
+
+  const v1::ArchiveEntry& entry() const { return entry_; }
+  PartFile* part() { return part_.get(); }
+  uint64_t moved_bytes() const { return moved_bytes_; }
+
+ private:
+  ContentStore& store_;
+  const v1::ArchiveEntry entry_;
+  const std::unique_ptr<PartFile> part_;
+  uint64_t moved_bytes_ = 0;
+};
 
 // Owned by main. It has a loop and thread of its own, the archive thread, because disks are slow and the core must not
 // wait for them; all that is not said to be for any thread is that thread's only. `done`s are called on it, once.
@@ -77,9 +105,7 @@ class ArchiveDesk {
   ContentVerifier verifier_;
   struct Held {
     std::string cluster;
-    std::vector<std::string> sha256s;
-
-    bool Has(const std::string& sha256) const;
+    std::set<std::string> sha256s;
   };
   std::map<std::string, Held> held_;  // by operation
 };
