@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
-#include "coordinator/journal/record_payload.h"
 
 namespace jettyfleet {
 namespace {

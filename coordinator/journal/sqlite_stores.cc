@@ -8,7 +8,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "common/random.h"
-#include "coordinator/journal/record_payload.h"
 
 namespace jettyfleet {
 namespace {

@@ -3,7 +3,7 @@
 #include <string>
 
 #include "coordinator/journal/journal.h"
-#include "coordinator/journal/record_payload.h"
+#include "coordinator/journal/sqlite_database.h"
 #include "tests/fuzz/demand.h"
 #include "tests/fuzz/text_or_wire.h"
 
