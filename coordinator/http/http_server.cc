@@ -252,12 +252,10 @@ class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
   std::array<char, 256> unexpected_;
 };
 
-}  // namespace
-
-class HttpServer::Parts {
+class Server final : public HttpServer {
  public:
-  Parts(Handler handler, HttpCallers callers) : handler_(std::move(handler)), callers_(callers) {}
-  ~Parts() {
+  Server(Handler handler, HttpCallers callers) : handler_(std::move(handler)), callers_(callers) {}
+  ~Server() override {
     io_.stop();
     if (thread_.joinable()) thread_.join();
   }
@@ -283,9 +281,14 @@ class HttpServer::Parts {
     thread_ = std::thread([this] { io_.run(); });
   }
 
-  asio::io_context& io() { return io_; }
-  HttpCallers callers() const { return callers_; }
-  int port() const { return port_; }
+  absl::Status Show(const TlsMaterial& tls) override {
+    absl::StatusOr<std::shared_ptr<asio::ssl::context>> context = MakeContext(tls, callers_);
+    if (!context.ok()) return context.status();
+    asio::post(io_, [this, context = *std::move(context)] { set_context(context); });
+    return absl::OkStatus();
+  }
+
+  int port() const override { return port_; }
 
  private:
   void Accept() {
@@ -325,33 +328,23 @@ class HttpServer::Parts {
   std::thread thread_;
 };
 
-HttpServer::HttpServer(std::unique_ptr<Parts> parts) : parts_(std::move(parts)) {}
-HttpServer::~HttpServer() = default;
+}  // namespace
 
 absl::StatusOr<std::unique_ptr<HttpServer>> HttpServer::Start(const std::string& listen, const TlsMaterial* tls,
                                                               Handler handler, HttpCallers callers) {
-  auto parts = std::make_unique<Parts>(std::move(handler), callers);
+  auto server = std::make_unique<Server>(std::move(handler), callers);
   if (tls != nullptr) {
     absl::StatusOr<std::shared_ptr<asio::ssl::context>> context = MakeContext(*tls, callers);
     if (!context.ok()) return context.status();
-    parts->set_context(*std::move(context));
+    server->set_context(*std::move(context));
   } else if (!IsLoopback(listen)) {
     return absl::InvalidArgumentError(absl::StrCat(listen,
                                                    " is no loopback address, and without a certificate only "
                                                    "those are served"));
   }
-  if (const absl::Status listening = parts->Listen(listen); !listening.ok()) return listening;
-  parts->Run();
-  return std::unique_ptr<HttpServer>(new HttpServer(std::move(parts)));
+  if (const absl::Status listening = server->Listen(listen); !listening.ok()) return listening;
+  server->Run();
+  return std::unique_ptr<HttpServer>(std::move(server));
 }
-
-absl::Status HttpServer::Show(const TlsMaterial& tls) {
-  absl::StatusOr<std::shared_ptr<asio::ssl::context>> context = MakeContext(tls, parts_->callers());
-  if (!context.ok()) return context.status();
-  asio::post(parts_->io(), [parts = parts_.get(), context = *std::move(context)] { parts->set_context(context); });
-  return absl::OkStatus();
-}
-
-int HttpServer::port() const { return parts_->port(); }
 
 }  // namespace jettyfleet

@@ -60,20 +60,12 @@ class HttpServer {
   static absl::StatusOr<std::unique_ptr<HttpServer>> Start(const std::string& listen, const TlsMaterial* tls,
                                                            Handler handler,
                                                            HttpCallers callers = HttpCallers::kOfTheFleet);
-  ~HttpServer();
-  HttpServer(const HttpServer&) = delete;
-  HttpServer& operator=(const HttpServer&) = delete;
+  virtual ~HttpServer() = default;
 
   // Connections that are made from now on are shown this certificate.
-  absl::Status Show(const TlsMaterial& tls);
-  int port() const;
+  virtual absl::Status Show(const TlsMaterial& tls) = 0;
 
- private:
-  class Parts;
-
-  explicit HttpServer(std::unique_ptr<Parts> parts);
-
-  const std::unique_ptr<Parts> parts_;
+  virtual int port() const = 0;
 };
 
 }  // namespace jettyfleet
