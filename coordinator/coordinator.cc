@@ -428,7 +428,7 @@ class Parts final : public Coordinator {
   Registry registry_{stores_.uuid, stores_.epoch, settings_.host,
                      stores_.material.has_value() ? stores_.material->info.not_after : absl::InfiniteFuture()};
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, stores_.fleet, stores_.uuid};
+  AgentDesk agents_{core_, registry_, events_, clock_, stores_.uuid};
   ClusterClaims claims_{journal_, clock_};
   OperationDesk operations_{core_, registry_, agents_, journal_, journal_.history_store(), clock_, claims_, MakeProbe};
   AlertWatch alerts_{core_, calendar_loop_, clock_, AskAlerts};

@@ -70,13 +70,12 @@ v1::ActionResult Unanswered(const std::string& action_id, const std::string& why
 
 }  // namespace
 
-AgentDesk::AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock, std::string fleet,
+AgentDesk::AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock,
                      std::string coordinator_uuid)
     : core_(core),
       registry_(registry),
       events_(events),
       clock_(clock),
-      fleet_(std::move(fleet)),
       coordinator_uuid_(std::move(coordinator_uuid)) {}
 
 void AgentDesk::Start() { Heartbeat(); }

@@ -34,8 +34,7 @@ class AgentDesk final : public AgentSessionHandler, public Agents {
     std::function<bool(const std::string& cluster)> is_claimed;
   };
 
-  AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock, std::string fleet,
-            std::string coordinator_uuid);
+  AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock, std::string coordinator_uuid);
 
   // Before any agent connects.
   void set_callbacks(Callbacks callbacks) { callbacks_ = std::move(callbacks); }
@@ -101,7 +100,6 @@ class AgentDesk final : public AgentSessionHandler, public Agents {
   Registry& registry_;
   EventLog& events_;
   const Clock& clock_;
-  const std::string fleet_;
   const std::string coordinator_uuid_;
   Callbacks callbacks_;
   std::map<HostKey, Peer> peers_;

@@ -110,7 +110,7 @@ struct Coordinator {
   Registry registry{"uuid-1", 7, "elsewhere"};
   std::unique_ptr<SqliteJournal> journal;
   EventLog events{core, *journal, clock};
-  AgentDesk agents{core, registry, events, clock, "fleet", "uuid-1"};
+  AgentDesk agents{core, registry, events, clock, "uuid-1"};
   ClusterClaims claims{*journal, clock};
   OperationDesk operations{core, registry, agents, *journal, journal->history_store(), clock, claims, nullptr};
   FreshLook look{core, registry, agents, clock};

@@ -46,7 +46,7 @@ class OperationDeskTest : public testing::Test {
   MemoryJournal journal_;
   MemoryHistoryStore history_;
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, "fleet", "uuid-1"};
+  AgentDesk agents_{core_, registry_, events_, clock_, "uuid-1"};
   ClusterClaims claims_{journal_, clock_};
   OperationDesk desk_{core_, registry_, agents_, journal_, history_, clock_, claims_, nullptr};
   v1::OperationReport report_;

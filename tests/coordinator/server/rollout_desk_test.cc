@@ -112,7 +112,7 @@ class RolloutDeskTest : public testing::Test {
   Registry registry_{"uuid-1", 7, "elsewhere"};
   MemoryJournal journal_;
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, "fleet", "uuid-1"};
+  AgentDesk agents_{core_, registry_, events_, clock_, "uuid-1"};
   MemoryHistoryStore history_;
   ClusterClaims claims_{journal_, clock_};
   OperationDesk operations_{core_, registry_, agents_, journal_, history_, clock_, claims_, nullptr};
