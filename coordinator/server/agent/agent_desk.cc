@@ -11,7 +11,6 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/health_request.h"
 #include "coordinator/fleet/host_news.h"
-#include "coordinator/rpc/grpc_status.h"
 
 namespace jettyfleet {
 namespace {
@@ -19,10 +18,6 @@ namespace {
 constexpr uint32_t kProtocol = 1;
 constexpr absl::Duration kHeartbeat = absl::Seconds(5);
 constexpr absl::Duration kObserveTimeout = absl::Seconds(10);
-
-grpc::Status Denied(std::string message) {
-  return grpc::Status(grpc::StatusCode::PERMISSION_DENIED, std::move(message));
-}
 
 // Everything that `wanted` asks for is asked for by `under_way` too.
 bool Covers(const v1::Observe& under_way, const v1::Observe& wanted) {
@@ -80,37 +75,37 @@ AgentDesk::AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const
 
 void AgentDesk::Start() { Heartbeat(); }
 
-grpc::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
+absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
                                 const v1::Hello& hello) {
   const bool is_balancer = caller.role == Role::kLb;
-  if (!is_balancer && caller.role != Role::kAgent) return Denied("only agents may open a session");
+  if (!is_balancer && caller.role != Role::kAgent) return absl::PermissionDeniedError("only agents may open a session");
   if (hello.host() != caller.name || hello.cluster() != caller.cluster) {
-    return Denied(absl::StrCat("the hello says ", hello.cluster(), "/", hello.host(), ", the certificate says ",
-                               caller.cluster, "/", caller.name, "; give the agent its own certificate"));
+    return absl::PermissionDeniedError(absl::StrCat("the hello says ", hello.cluster(), "/", hello.host(),
+                                                    ", the certificate says ", caller.cluster, "/", caller.name,
+                                                    "; give the agent its own certificate"));
   }
   if (hello.kind() != (is_balancer ? v1::Hello::KIND_LOAD_BALANCER : v1::Hello::KIND_NODE)) {
-    return Denied("the certificate is for another kind of agent; give the agent its own certificate");
+    return absl::PermissionDeniedError(
+        "the certificate is for another kind of agent; give the agent its own certificate");
   }
   if (hello.protocol_min() > kProtocol || hello.protocol_max() < kProtocol) {
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION,
-                        absl::StrCat("the agent speaks protocol ", hello.protocol_min(), " to ", hello.protocol_max(),
-                                     ", this coordinator ", kProtocol, "; upgrade the older of the two"));
+    return absl::FailedPreconditionError(absl::StrCat("the agent speaks protocol ", hello.protocol_min(), " to ",
+                                                      hello.protocol_max(), ", this coordinator ", kProtocol,
+                                                      "; upgrade the older of the two"));
   }
   const HostKey key{caller.cluster, caller.name};
   if (!Obeys(hello.obeyed_coordinator(), hello.highest_epoch(), coordinator_uuid_, registry_.epoch())) {
     NoteRefusal(key, hello.highest_epoch());
-    return grpc::Status(grpc::StatusCode::FAILED_PRECONDITION,
-                        absl::StrCat("the agent refuses this coordinator, which has epoch ", registry_.epoch(),
-                                     ", because it has accepted ",
-                                     hello.obeyed_coordinator().empty() ? "another" : hello.obeyed_coordinator(),
-                                     " up to epoch ", hello.highest_epoch(), "; `jettyfleet status` says what to do"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "the agent refuses this coordinator, which has epoch ", registry_.epoch(), ", because it has accepted ",
+        hello.obeyed_coordinator().empty() ? "another" : hello.obeyed_coordinator(), " up to epoch ",
+        hello.highest_epoch(), "; `jettyfleet status` says what to do"));
   }
   if (const auto old = peers_.find(key); old != peers_.end()) {
     if (old->second.boot_id == hello.boot_id() && old->second.restart_sequence > hello.restart_sequence()) {
-      return grpc::Status(grpc::StatusCode::ALREADY_EXISTS,
-                          absl::StrCat("a newer agent process on ", key.host, " is connected"));
+      return absl::AlreadyExistsError(absl::StrCat("a newer agent process on ", key.host, " is connected"));
     }
-    old->second.session->Close(grpc::Status(grpc::StatusCode::ABORTED, "a newer stream of this host took over"));
+    old->second.session->Close(absl::AbortedError("a newer stream of this host took over"));
     DropPeer(key);
   }
   const absl::Time now = clock_.WallNow();
@@ -131,7 +126,7 @@ grpc::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, co
       hello.boot_id(), absl::StrCat("agent connected (", hello.version(), ", start ", hello.restart_sequence(), ")"),
       clock_.MonotonicNow());
   if (!news.empty()) Event(key, news);
-  return grpc::Status::OK;
+  return absl::OkStatus();
 }
 
 void AgentDesk::OnMessage(const std::shared_ptr<AgentSession>& session, const v1::AgentMessage& message) {
@@ -181,8 +176,7 @@ void AgentDesk::OnMessage(const std::shared_ptr<AgentSession>& session, const v1
       return;
     case v1::AgentMessage::kHello:
     case v1::AgentMessage::KIND_NOT_SET:
-      return session->Close(
-          grpc::Status(grpc::StatusCode::INVALID_ARGUMENT, "a message of an unknown kind, or a second hello"));
+      return session->Close(absl::InvalidArgumentError("a message of an unknown kind, or a second hello"));
   }
   Changed(key);
 }
@@ -331,17 +325,16 @@ bool AgentDesk::IsBusy(const HostKey& key) const {
 
 void AgentDesk::Heartbeat() {
   const absl::Duration now = clock_.MonotonicNow();
-  std::vector<std::pair<std::shared_ptr<AgentSession>, grpc::Status>> to_end;
+  std::vector<std::pair<std::shared_ptr<AgentSession>, absl::Status>> to_end;
   turn_ = (turn_ + 1) % turns_.size();
   for (const auto entry : turns_[turn_]) {
     auto& [key, peer] = *entry;
     if (peer.pulse.IsGone(now)) {
-      to_end.emplace_back(peer.session,
-                          grpc::Status(grpc::StatusCode::DEADLINE_EXCEEDED, "nothing was heard from this agent"));
+      to_end.emplace_back(peer.session, absl::DeadlineExceededError("nothing was heard from this agent"));
       continue;
     }
     if (const absl::Status welcome = callbacks_.still_welcome(peer.session->serial()); !welcome.ok()) {
-      to_end.emplace_back(peer.session, ToGrpc(welcome));
+      to_end.emplace_back(peer.session, welcome);
       continue;
     }
     const bool busy = IsBusy(key);

@@ -56,7 +56,7 @@ class AgentDesk final : public AgentSessionHandler, public Agents {
   // The clock that everything is compared by goes back by so much.
   void MoveBack(absl::Duration by);
 
-  grpc::Status OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
+  absl::Status OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
                        const v1::Hello& hello) override;
   void OnMessage(const std::shared_ptr<AgentSession>& session, const v1::AgentMessage& message) override;
   void OnClosed(const std::shared_ptr<AgentSession>& session) override;

@@ -18,7 +18,7 @@ AgentSession::AgentSession(CoreLoop& core, AgentSessionHandler& handler, Caller 
 AgentSession* AgentSession::Begin(CoreLoop& core, AgentSessionHandler& handler, const absl::StatusOr<Caller>& caller) {
   const std::shared_ptr<AgentSession> session(new AgentSession(core, handler, caller.value_or(Caller())));
   session->self_ = session;
-  caller.ok() ? session->StartRead(&session->incoming_) : session->Close(ToGrpc(caller.status()));
+  caller.ok() ? session->StartRead(&session->incoming_) : session->Close(caller.status());
   return session.get();
 }
 
@@ -32,20 +32,20 @@ void AgentSession::Send(v1::CoordinatorMessage message) {
       return;
     }
   }
-  Close(grpc::Status(grpc::StatusCode::RESOURCE_EXHAUSTED, "the agent does not read; connect again"));
+  Close(absl::ResourceExhaustedError("the agent does not read; connect again"));
 }
 
-void AgentSession::Close(const grpc::Status& status) {
+void AgentSession::Close(const absl::Status& status) {
   {
     const MutexLock lock(mutex_);
     if (closed_) return;
     closed_ = true;
   }
-  Finish(status);
+  Finish(ToGrpc(status));
 }
 
 void AgentSession::OnReadDone(bool ok) {
-  if (!ok) return Close(grpc::Status::OK);
+  if (!ok) return Close(absl::OkStatus());
   core_.Post([self = self_] {
     self->Take(self);
     self->ReadNext();
@@ -55,9 +55,9 @@ void AgentSession::OnReadDone(bool ok) {
 void AgentSession::Take(const std::shared_ptr<AgentSession>& self) {
   if (greeted_) return handler_.OnMessage(self, incoming_);
   if (!incoming_.has_hello()) {
-    return Close(grpc::Status(grpc::StatusCode::FAILED_PRECONDITION, "the first message must be a hello"));
+    return Close(absl::FailedPreconditionError("the first message must be a hello"));
   }
-  const grpc::Status verdict = handler_.OnHello(self, caller_.identity, incoming_.hello());
+  const absl::Status verdict = handler_.OnHello(self, caller_.identity, incoming_.hello());
   if (!verdict.ok()) return Close(verdict);
   greeted_ = true;
 }
@@ -69,14 +69,14 @@ void AgentSession::ReadNext() {
 }
 
 void AgentSession::OnWriteDone(bool ok) {
-  if (!ok) return Close(grpc::Status::OK);
+  if (!ok) return Close(absl::OkStatus());
   const MutexLock lock(mutex_);
   if (closed_) return;
   outgoing_.pop_front();
   if (!outgoing_.empty()) StartWrite(&outgoing_.front());
 }
 
-void AgentSession::OnCancel() { Close(grpc::Status::CANCELLED); }
+void AgentSession::OnCancel() { Close(absl::CancelledError()); }
 
 void AgentSession::OnDone() {
   if (caller_.open != nullptr) caller_.open->Close();

@@ -27,7 +27,7 @@ class AgentSessionHandler {
   virtual ~AgentSessionHandler() = default;
   // `caller` is who the certificate says it is; the handler checks the hello against it. OK: welcome has been sent or
   // will be. Anything else ends the stream with that status.
-  virtual grpc::Status OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
+  virtual absl::Status OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,
                                const v1::Hello& hello) = 0;
   virtual void OnMessage(const std::shared_ptr<AgentSession>& session, const v1::AgentMessage& message) = 0;
   virtual void OnClosed(const std::shared_ptr<AgentSession>& session) = 0;
@@ -42,7 +42,7 @@ class AgentSession final : public grpc::ServerBidiReactor<v1::AgentMessage, v1::
 
   // Queues; a peer that does not read until 1024 messages wait loses the stream.
   void Send(v1::CoordinatorMessage message);
-  void Close(const grpc::Status& status);
+  void Close(const absl::Status& status);
 
   // Serial and end of the certificate that it was opened with.
   const std::string& serial() const { return caller_.serial; }

@@ -26,8 +26,8 @@ constexpr std::size_t kMessageBytes = 1 << 20;
 // Counts, on the core thread.
 class Listener final : public AgentSessionHandler {
  public:
-  grpc::Status OnHello(const std::shared_ptr<AgentSession>&, const Identity&, const v1::Hello&) override {
-    return grpc::Status::OK;
+  absl::Status OnHello(const std::shared_ptr<AgentSession>&, const Identity&, const v1::Hello&) override {
+    return absl::OkStatus();
   }
   void OnMessage(const std::shared_ptr<AgentSession>&, const v1::AgentMessage&) override { ++heard; }
   void OnClosed(const std::shared_ptr<AgentSession>&) override {}
