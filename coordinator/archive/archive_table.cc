@@ -80,18 +80,17 @@ const v1::ArchiveEntry* ArchiveTable::Find(const std::string& name, const std::s
   return nullptr;
 }
 
-absl::Status ArchiveTable::CheckBinding(const std::string& name, const std::string& version,
-                                        const std::string& sha256) const {
-  const v1::ArchiveEntry* const entry = Find(name, version);
-  if (entry == nullptr || entry->sha256() == sha256) return absl::OkStatus();
-  return absl::AlreadyExistsError(absl::StrCat(Named(name, version), " already exists with different content, SHA-256 ",
-                                               entry->sha256().substr(0, 12), "…, pushed by ", entry->pushed_by(),
-                                               "; use another version for this file"));
+absl::Status ArchiveTable::CheckBinding(const v1::ArchiveEntry& wanted) const {
+  if (absl::Status checked = CheckEntry(wanted); !checked.ok()) return checked;
+  const v1::ArchiveEntry* const entry = Find(wanted.name(), wanted.version());
+  if (entry == nullptr || entry->sha256() == wanted.sha256()) return absl::OkStatus();
+  return absl::AlreadyExistsError(absl::StrCat(
+      Named(wanted.name(), wanted.version()), " already exists with different content, SHA-256 ",
+      entry->sha256().substr(0, 12), "…, pushed by ", entry->pushed_by(), "; use another version for this file"));
 }
 
 absl::Status ArchiveTable::Bind(const v1::ArchiveEntry& entry) {
-  if (absl::Status checked = CheckEntry(entry); !checked.ok()) return checked;
-  if (absl::Status free = CheckBinding(entry.name(), entry.version(), entry.sha256()); !free.ok()) return free;
+  if (absl::Status free = CheckBinding(entry); !free.ok()) return free;
   v1::ArchiveIndex index = index_;
   for (v1::ArchiveEntry& known : *index.mutable_entries()) {
     if (known.name() != entry.name() || known.version() != entry.version()) continue;

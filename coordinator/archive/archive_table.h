@@ -26,7 +26,8 @@ class ArchiveTable {
   // Null: there is none. Valid until the next change.
   const v1::ArchiveEntry* Find(const std::string& name, const std::string& version) const;
   // OK: the name and version stand for this content, or for nothing yet. AlreadyExists: for another one.
-  absl::Status CheckBinding(const std::string& name, const std::string& version, const std::string& sha256) const;
+  // InvalidArgument: one of them cannot be an archive's.
+  absl::Status CheckBinding(const v1::ArchiveEntry& wanted) const;
   // As CheckBinding; where the name stands for this content already, the entry stays as it was. ResourceExhausted: too
   // many entries, or the disk is full.
   absl::Status Bind(const v1::ArchiveEntry& entry);

@@ -116,15 +116,8 @@ void ArchiveDesk::Collect() {
   store_.RemoveOldParts(clock_.WallNow());
 }
 
-absl::Status ArchiveDesk::CheckPush(const v1::ArchiveEntry& wanted) const {
-  if (absl::Status checked = CheckArchiveName("name", wanted.name()); !checked.ok()) return checked;
-  if (absl::Status checked = CheckArchiveName("version", wanted.version()); !checked.ok()) return checked;
-  if (absl::Status checked = CheckArchiveContent(wanted.sha256(), wanted.size()); !checked.ok()) return checked;
-  return table_.CheckBinding(wanted.name(), wanted.version(), wanted.sha256());
-}
-
 void ArchiveDesk::PreparePush(const v1::PreparePushRequest& request, Done<v1::PreparePushResponse> done) {
-  if (absl::Status checked = CheckPush(EntryOf(request)); !checked.ok()) return done(checked);
+  if (absl::Status checked = table_.CheckBinding(EntryOf(request)); !checked.ok()) return done(checked);
   if (!store_.SizeOf(request.sha256()).has_value()) return AnswerPart(request, done);
   verifier_.Open(request.sha256(), [this, request, done = std::move(done)](const absl::StatusOr<ArchiveSource>& found) {
     // Damaged content has been removed, and is pushed anew.
@@ -162,7 +155,7 @@ void ArchiveDesk::AnswerPart(const v1::PreparePushRequest& request, const Done<v
 absl::StatusOr<std::shared_ptr<ArchivePush>> ArchiveDesk::BeginPush(const v1::PushHeader& header,
                                                                     const std::string& who) {
   v1::ArchiveEntry entry = EntryOf(header);
-  if (absl::Status checked = CheckPush(entry); !checked.ok()) return checked;
+  if (absl::Status checked = table_.CheckBinding(entry); !checked.ok()) return checked;
   if (absl::Status checked = CheckReason(header.why()); !checked.ok()) return checked;
   entry.set_pushed_by(who);
   entry.set_why(header.why());

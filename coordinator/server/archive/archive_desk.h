@@ -93,7 +93,6 @@ class ArchiveDesk {
   std::string HolderOf(const std::string& sha256) const;
   bool IsFor(const std::string& cluster, const std::string& sha256) const;
   void Collect();
-  absl::Status CheckPush(const v1::ArchiveEntry& wanted) const;
   void AnswerPart(const v1::PreparePushRequest& request, const Done<v1::PreparePushResponse>& done);
   absl::StatusOr<v1::PushArchiveResponse> Accept(ArchivePush& push, const absl::StatusOr<std::string>& found);
   absl::StatusOr<v1::PushArchiveResponse> Name(const ArchivePush& push);
