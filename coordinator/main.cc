@@ -42,11 +42,7 @@ std::string HostName() {
 }
 
 // A signal, or an upgrade that may take over.
-void WaitForEnd(Coordinator& coordinator) {
-  sigset_t signals;
-  sigemptyset(&signals);
-  sigaddset(&signals, SIGTERM);
-  sigaddset(&signals, SIGINT);
+void WaitForEnd(Coordinator& coordinator, const sigset_t& signals) {
   Upgrade upgrade;
   const timespec until_next_look = {.tv_sec = Upgrade::kLookEverySeconds, .tv_nsec = 0};
   while (sigtimedwait(&signals, nullptr, &until_next_look) < 0) {
@@ -57,12 +53,12 @@ void WaitForEnd(Coordinator& coordinator) {
   }
 }
 
-int Run(const CoordinatorSettings& settings) {
+int Run(const CoordinatorSettings& settings, const sigset_t& signals) {
   const auto coordinator = Coordinator::Start(settings);
   if (!coordinator.ok()) return Fail(std::string(coordinator.status().message()));
   LogInfo((*coordinator)->Words());
   sd_notify(0, "READY=1");
-  WaitForEnd(**coordinator);
+  WaitForEnd(**coordinator, signals);
   sd_notify(0, "STOPPING=1");
   return 0;
 }
@@ -156,5 +152,5 @@ int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   PrepareForGrpc();
   settings.is_run_by_pacemaker = IsRunByPacemaker(kOwnUnit);
-  return Run(settings);
+  return Run(settings, signals);
 }
