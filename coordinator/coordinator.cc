@@ -49,7 +49,6 @@
 #include "coordinator/server/change/change_desk.h"
 #include "coordinator/server/check/check_desk.h"
 #include "coordinator/server/check/check_run.h"
-#include "coordinator/server/check/own_directories.h"
 #include "coordinator/server/event/event_log.h"
 #include "coordinator/server/fleet/fleet_desk.h"
 #include "coordinator/server/metrics/metrics_page.h"

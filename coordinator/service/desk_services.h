@@ -15,7 +15,6 @@
 #include "coordinator/server/backup/backup_desk.h"
 #include "coordinator/server/change/change_desk.h"
 #include "coordinator/server/check/check_desk.h"
-#include "coordinator/server/check/own_directories.h"
 #include "coordinator/server/event/event_log.h"
 #include "coordinator/server/fleet/document_desk.h"
 #include "coordinator/server/fleet/fleet_desk.h"

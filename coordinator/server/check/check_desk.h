@@ -1,4 +1,4 @@
-// Checks: who waits for one, the one that runs on each cluster, and its end.
+// Checks: who waits for one, the one that runs on each cluster, and its end; also those that an operation asks for.
 #ifndef JETTYFLEET_COORDINATOR_SERVER_CHECK_CHECK_DESK_H_
 #define JETTYFLEET_COORDINATOR_SERVER_CHECK_CHECK_DESK_H_
 
@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "common/clock.h"
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/registry.h"
+#include "coordinator/rolling/operation.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/check/check_run.h"
 #include "proto/check.pb.h"
@@ -93,6 +95,34 @@ class CheckDesk {
   uint64_t next_ticking_ = 1;
   std::map<std::string, Cluster> clusters_;
   SideThreads asking_{core_};
+};
+
+// Whether nodes have directories of their own where an operation takes that for granted.
+// Core thread only; owned by the Coordinator.
+class OwnDirectories {
+ public:
+  // Both are borrowed and outlive it.
+  OwnDirectories(Registry& registry, CheckDesk& checks) : registry_(registry), checks_(checks) {}
+
+  struct Proof {
+    std::string problem;                // what speaks against the operation, in one line; empty: nothing that was seen
+    std::vector<std::string> replaced;  // nodes on which somebody has replaced what was rolled out last
+  };
+  // `done` is called once on the core. `spec` names a known cluster.
+  void Prove(const v1::DrillSpec& spec, std::function<void(Proof)> done);
+
+  // The same for the gates of one that runs, to be asked again and again. nullopt: it is not known yet.
+  std::optional<std::string> Against(const Operation& operation);
+
+ private:
+  struct Found {
+    std::string operation;
+    std::optional<std::string> problem;
+  };
+
+  Registry& registry_;
+  CheckDesk& checks_;
+  std::map<std::string, Found> found_;  // by cluster
 };
 
 }  // namespace jettyfleet
