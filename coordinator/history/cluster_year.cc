@@ -1,7 +1,5 @@
 #include "coordinator/history/cluster_year.h"
 
-#include <algorithm>
-
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/proto_time.h"

@@ -1,7 +1,6 @@
 #include "coordinator/page/views.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <tuple>
 #include <utility>

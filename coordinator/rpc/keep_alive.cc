@@ -5,9 +5,7 @@
 #include <sys/socket.h>
 
 #include <cerrno>
-#include <cstdint>
 #include <filesystem>
-#include <string>
 #include <system_error>
 #include <vector>
 

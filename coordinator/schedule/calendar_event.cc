@@ -1,8 +1,5 @@
 #include "coordinator/schedule/calendar_event.h"
 
-#include <algorithm>
-#include <utility>
-
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
