@@ -56,13 +56,6 @@ absl::StatusOr<std::shared_ptr<BackupFile>> OpenChecked(const std::string& path,
 
 }  // namespace
 
-struct BackupDesk::Making {
-  GivenUp given_up;
-  Done done;
-  std::unique_ptr<SnapshotCopy> copy;
-  std::thread checker;
-};
-
 BackupDesk::BackupDesk(CoreLoop& core, SqliteDatabase& database, std::string path, const Clock& clock)
     : core_(core), database_(database), path_(std::move(path)), clock_(clock) {
   RemoveSnapshot(path_);
@@ -70,7 +63,6 @@ BackupDesk::BackupDesk(CoreLoop& core, SqliteDatabase& database, std::string pat
 
 BackupDesk::~BackupDesk() {
   if (making_ == nullptr) return;
-  if (making_->checker.joinable()) making_->checker.join();
   making_.reset();
   RemoveSnapshot(path_);
 }
@@ -81,10 +73,7 @@ void BackupDesk::Make(GivenUp given_up, Done done) {
   }
   absl::StatusOr<std::unique_ptr<SnapshotCopy>> copy = SnapshotCopy::Begin(database_, path_);
   if (!copy.ok()) return done(copy.status());
-  making_ = std::make_unique<Making>();
-  making_->given_up = std::move(given_up);
-  making_->done = std::move(done);
-  making_->copy = *std::move(copy);
+  making_ = std::make_unique<Making>(Making{std::move(given_up), std::move(done), *std::move(copy)});
   Step();
 }
 
@@ -98,13 +87,8 @@ void BackupDesk::Step() {
 
 void BackupDesk::Check() {
   making_->copy.reset();
-  making_->checker = std::thread([this, path = path_, at = clock_.WallNow()] {
-    auto file = OpenChecked(path, at);
-    core_.Post([this, file = std::move(file)]() mutable {
-      making_->checker.join();
-      Finish(std::move(file));
-    });
-  });
+  checking_.Run([path = path_, at = clock_.WallNow()](const std::atomic<bool>&) { return OpenChecked(path, at); },
+                std::bind_front(&BackupDesk::Finish, this));
 }
 
 void BackupDesk::Finish(absl::StatusOr<std::shared_ptr<BackupFile>> result) {

@@ -5,10 +5,9 @@
 #include <functional>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "common/clock.h"
 #include "common/unique_fd.h"
 #include "coordinator/backup/snapshot_copy.h"
@@ -45,7 +44,11 @@ class BackupDesk {
   bool idle() const { return making_ == nullptr && sent_.expired(); }
 
  private:
-  struct Making;
+  struct Making {
+    GivenUp given_up;
+    Done done;
+    std::unique_ptr<SnapshotCopy> copy;
+  };
 
   void Step();
   void Check();
@@ -58,6 +61,7 @@ class BackupDesk {
   std::function<void(absl::Time at)> follower_ = [](absl::Time) {};
   std::unique_ptr<Making> making_;
   std::weak_ptr<BackupFile> sent_;  // it takes room for as long as somebody has it
+  SideThreads checking_{core_};
 };
 
 }  // namespace jettyfleet
