@@ -9,7 +9,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/felt_traffic.h"
+#include "coordinator/rolling/gate/budget.h"
 #include "coordinator/rolling/gate/return_wait.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/traffic_window.h"

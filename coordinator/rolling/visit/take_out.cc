@@ -15,7 +15,7 @@
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit_step.h"
 #include "coordinator/rolling/fault/fault.h"
-#include "coordinator/rolling/gate/felt_traffic.h"
+#include "coordinator/rolling/gate/budget.h"
 #include "coordinator/rolling/gate/gate.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/report.h"
