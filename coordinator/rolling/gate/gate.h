@@ -8,6 +8,7 @@
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/rolling/operation.h"
+#include "proto/observation.pb.h"
 
 namespace jettyfleet {
 
@@ -37,6 +38,15 @@ std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView
 
 // The first problems in one line.
 std::string Describe(const std::vector<GateProblem>& problems);
+
+// Whether the cluster keeps quorum when one more node is lost while one of ours is out.
+
+// Empty: the loss of one node's vote leaves the cluster quorate. Otherwise one line why not, or why it is not known.
+// `accepts_no_fencing`: somebody has consented to what two nodes without fencing would do.
+std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing);
+
+// The same where votes are missing already, which somebody knows of.
+std::string MarginProblem(const v1::QuorumFact& quorum);
 
 }  // namespace jettyfleet
 

@@ -1,4 +1,4 @@
-#include "coordinator/rolling/gate/votes.h"
+#include "coordinator/rolling/gate/gate.h"
 
 #include <gtest/gtest.h>
 
