@@ -15,7 +15,6 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit_step.h"
-#include "coordinator/rolling/gate/absence.h"
 #include "coordinator/rolling/gate/budget.h"
 #include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/report.h"

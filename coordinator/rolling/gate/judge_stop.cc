@@ -15,10 +15,8 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/absence.h"
 #include "coordinator/rolling/gate/budget.h"
 #include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/gate/return_wait.h"
 #include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/scenario.h"
 

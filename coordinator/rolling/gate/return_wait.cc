@@ -1,5 +1,3 @@
-#include "coordinator/rolling/gate/return_wait.h"
-
 #include <algorithm>
 #include <set>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/rollout/release_content.h"
 
 namespace jettyfleet {

@@ -16,7 +16,7 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/fault/fault.h"
-#include "coordinator/rolling/gate/absence.h"
+#include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/scenario.h"

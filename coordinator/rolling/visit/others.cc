@@ -10,7 +10,7 @@
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/gate/budget.h"
-#include "coordinator/rolling/gate/return_wait.h"
+#include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/traffic_window.h"
 

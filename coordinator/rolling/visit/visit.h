@@ -37,7 +37,7 @@ std::string DrainedHow(const NodeVisit& visit, const Turn& turn);
 // RESTORE to DONE: back in service, each milestone noted when it is seen, then audited. True as above.
 bool GiveBack(const NodeVisit& visit, Turn* turn);
 
-// For a node whose hold is over (gate/absence.h): it is given back, and once it has clients its visit is put off, so
+// For a node whose hold is over (IsHoldOver): it is given back, and once it has clients its visit is put off, so
 // that it begins anew. One whose archive may have been changed goes on with its return.
 void BeginAnew(const NodeVisit& visit, Turn* turn);
 
