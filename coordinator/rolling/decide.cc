@@ -14,7 +14,6 @@
 #include "coordinator/hold/lock.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/audit/audit_step.h"
 #include "coordinator/rolling/gate/budget.h"
 #include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/report.h"
@@ -28,8 +27,6 @@
 #include "coordinator/rolling/timing.h"
 #include "coordinator/rolling/traffic_window.h"
 #include "coordinator/rolling/turn.h"
-#include "coordinator/rolling/visit/do_task.h"
-#include "coordinator/rolling/visit/others.h"
 #include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {

@@ -19,7 +19,7 @@
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/traffic_window.h"
-#include "coordinator/rolling/visit/others.h"
+#include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {
 namespace {

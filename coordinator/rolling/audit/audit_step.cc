@@ -1,5 +1,3 @@
-#include "coordinator/rolling/audit/audit_step.h"
-
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -20,6 +18,7 @@
 #include "coordinator/rolling/timing.h"
 #include "coordinator/rolling/turn.h"
 #include "coordinator/rolling/visit/prediction_step.h"
+#include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {
 namespace {

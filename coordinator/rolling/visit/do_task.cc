@@ -1,5 +1,3 @@
-#include "coordinator/rolling/visit/do_task.h"
-
 #include <algorithm>
 #include <map>
 #include <set>

@@ -11,7 +11,6 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/audit/audit_step.h"
 #include "coordinator/rolling/fault/fault.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/rollout/node_task.h"
@@ -20,7 +19,6 @@
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/traffic_window.h"
 #include "coordinator/rolling/visit/address_move.h"
-#include "coordinator/rolling/visit/others.h"
 #include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {

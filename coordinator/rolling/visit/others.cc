@@ -1,5 +1,3 @@
-#include "coordinator/rolling/visit/others.h"
-
 #include <algorithm>
 #include <set>
 #include <utility>
@@ -13,6 +11,7 @@
 #include "coordinator/rolling/gate/judge_stop.h"
 #include "coordinator/rolling/report.h"
 #include "coordinator/rolling/traffic_window.h"
+#include "coordinator/rolling/visit/visit.h"
 
 namespace jettyfleet {
 namespace {
