@@ -127,6 +127,18 @@ absl::StatusOr<v1::AuditBaseline> TakeAuditBaseline(const AuditObservations& now
 // the first node was touched is nothing that the audits know of.
 std::vector<std::string> NodesToLookAt(const ClusterView& view);
 
+// What Pacemaker was expected to do with an act on a node, held against what it did.
+
+// A primitive and the node that it runs on.
+using ResourcePlace = std::pair<std::string, std::string>;
+
+// `before` and `after` hold where instances ran when the act was done and when the cluster had come to rest; `restarts`
+// where another process was seen than before, though the instance ran there both times. Everything that was not
+// predicted, and everything predicted that did not come, ordered by resource and node.
+std::vector<v1::Surprise> CompareTransition(const v1::PredictedTransition& predicted,
+                                            const std::set<ResourcePlace>& before, const std::set<ResourcePlace>& after,
+                                            const std::set<ResourcePlace>& restarts);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_AUDIT_AUDIT_H_

@@ -1,7 +1,6 @@
-#include "coordinator/rolling/audit/compare_transition.h"
-
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/audit/audit.h"
 
 namespace jettyfleet {
 namespace {

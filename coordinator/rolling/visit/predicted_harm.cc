@@ -12,7 +12,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/audit/compare_transition.h"
+#include "coordinator/rolling/audit/audit.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/visit/address_move.h"
 

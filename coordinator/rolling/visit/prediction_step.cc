@@ -6,7 +6,7 @@
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/audit/compare_transition.h"
+#include "coordinator/rolling/audit/audit.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/timing.h"
 

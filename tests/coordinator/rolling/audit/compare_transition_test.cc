@@ -1,4 +1,4 @@
-#include "coordinator/rolling/audit/compare_transition.h"
+#include "coordinator/rolling/audit/audit.h"
 
 #include <gtest/gtest.h>
 
