@@ -11,7 +11,6 @@
 #include "common/proto_time.h"
 #include "coordinator/check/verdict.h"
 #include "coordinator/plan/cib_values.h"
-#include "coordinator/plan/placement_plan.h"
 #include "coordinator/plan/resource_plan.h"
 
 namespace jettyfleet {

@@ -13,8 +13,8 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/health_request.h"
 #include "coordinator/plan/describe_resource.h"
-#include "coordinator/plan/placement_plan.h"
 #include "coordinator/plan/planner.h"
+#include "coordinator/plan/resource_plan.h"
 
 namespace jettyfleet {
 namespace {

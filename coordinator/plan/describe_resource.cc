@@ -18,7 +18,7 @@
 #include "common/description/checks.h"
 #include "common/proto_time.h"
 #include "coordinator/plan/cib_values.h"
-#include "coordinator/plan/placement_plan.h"
+#include "coordinator/plan/resource_plan.h"
 
 namespace jettyfleet {
 namespace {

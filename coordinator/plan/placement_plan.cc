@@ -1,5 +1,3 @@
-#include "coordinator/plan/placement_plan.h"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -15,6 +13,7 @@
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/plan/cib_values.h"
+#include "coordinator/plan/resource_plan.h"
 
 namespace jettyfleet {
 namespace {

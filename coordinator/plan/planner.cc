@@ -9,7 +9,6 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/plan/cib_values.h"
-#include "coordinator/plan/placement_plan.h"
 #include "coordinator/plan/resource_plan.h"
 
 namespace jettyfleet {

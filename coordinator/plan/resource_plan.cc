@@ -10,7 +10,6 @@
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
 #include "coordinator/plan/cib_values.h"
-#include "coordinator/plan/placement_plan.h"
 
 namespace jettyfleet {
 namespace {
