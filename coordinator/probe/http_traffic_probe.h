@@ -16,7 +16,6 @@
 #include "common/mutex.h"
 #include "coordinator/probe/answer_origin.h"
 #include "coordinator/probe/http_url.h"
-#include "coordinator/probe/seconds_tally.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/probe/traffic_settings.h"
 #include "coordinator/probe/traffic_tally.h"

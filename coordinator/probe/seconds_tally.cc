@@ -1,5 +1,3 @@
-#include "coordinator/probe/seconds_tally.h"
-
 #include <algorithm>
 #include <iterator>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "coordinator/probe/seconds_tally.h"
+#include "coordinator/probe/traffic_tally.h"
 
 #include <gtest/gtest.h>
 
