@@ -6,7 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "common/certificate_notice.h"
 #include "common/proto_time.h"
-#include "coordinator/check/verdict.h"
+#include "coordinator/check/check.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 

@@ -11,8 +11,8 @@
 #include "absl/strings/str_replace.h"
 #include "common/proto_time.h"
 #include "common/text.h"
+#include "coordinator/check/check.h"
 #include "coordinator/check/judge.h"
-#include "coordinator/check/verdict.h"
 
 namespace jettyfleet {
 namespace {

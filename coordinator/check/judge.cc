@@ -12,7 +12,6 @@
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
 #include "coordinator/check/check.h"
-#include "coordinator/check/verdict.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/plan/resource_plan.h"
 

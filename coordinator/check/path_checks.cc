@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
+#include "coordinator/check/check.h"
 #include "coordinator/check/input.h"
-#include "coordinator/check/verdict.h"
 
 namespace jettyfleet {
 namespace {

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "common/certificate_notice.h"
 #include "common/proto_time.h"
-#include "coordinator/check/verdict.h"
+#include "coordinator/check/check.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"

@@ -9,7 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
-#include "coordinator/check/verdict.h"
+#include "coordinator/check/check.h"
 #include "coordinator/plan/cib_values.h"
 #include "coordinator/plan/resource_plan.h"
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "common/haproxy/keep_states.h"
-#include "coordinator/check/verdict.h"
+#include "coordinator/check/check.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/leads_to.h"
 #include "coordinator/fleet/servers.h"

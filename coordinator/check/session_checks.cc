@@ -4,8 +4,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "coordinator/check/check.h"
 #include "coordinator/check/judge.h"
-#include "coordinator/check/verdict.h"
 
 namespace jettyfleet {
 namespace {

@@ -5,7 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "coordinator/check/verdict.h"
+#include "coordinator/check/check.h"
 #include "coordinator/plan/cib_values.h"
 #include "coordinator/plan/resource_plan.h"
 

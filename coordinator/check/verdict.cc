@@ -1,5 +1,3 @@
-#include "coordinator/check/verdict.h"
-
 #include <algorithm>
 #include <map>
 #include <set>
@@ -9,6 +7,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "coordinator/check/check.h"
 #include "coordinator/fleet/membership.h"
 
 namespace jettyfleet {
