@@ -9,6 +9,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
+#include "coordinator/verify/judge.h"
 
 namespace jettyfleet {
 
@@ -107,38 +108,30 @@ std::vector<ReachQuestion> ReachQuestions(const ClusterView& view) {
 }
 
 v1::VerifyFinding JudgeReach(const ReachQuestion& question, const ReachAnswer& answer) {
-  v1::VerifyFinding finding;
-  finding.set_subject(absl::StrCat("traffic through ", answer.url));
-  if (!answer.usable.ok()) {
-    finding.set_detail(std::string(answer.usable.message()));
-    return finding;
-  }
-  const std::string counts =
-      absl::StrJoin(answer.by_node, ", ", [](std::string* out, const auto& entry) {
-        absl::StrAppend(out, entry.first, " ", entry.second);
-      });
+  const std::string subject = absl::StrCat("traffic through ", answer.url);
+  if (!answer.usable.ok()) return Finding(subject, v1::ANSWER_UNSPECIFIED, std::string(answer.usable.message()));
+  const std::string counts = absl::StrJoin(answer.by_node, ", ", absl::PairFormatter(" "));
   std::vector<std::string> silent;
   for (const std::string& node : question.nodes) {
     if (!answer.by_node.contains(node)) silent.push_back(node);
   }
   if (const std::string why = WhyNoWord(question, answer); !why.empty() && !silent.empty()) {
-    finding.set_detail(why);
-  } else if (answer.failures > 0) {
-    finding.set_passed(v1::ANSWER_NO);
-    finding.set_detail(absl::StrCat(answer.failures, " of ", answer.requests, " requests failed (",
-                                    answer.first_failure, ")", counts.empty() ? "" : "; answered: ", counts));
-  } else if (silent.empty()) {
-    finding.set_passed(v1::ANSWER_YES);
-    finding.set_detail(absl::StrCat("every node answered (", counts, ")"));
-  } else if (answer.nameless > 0) {
-    finding.set_detail(absl::StrCat(answer.nameless, " of ", answer.requests,
-                                    " answers did not name their node; set traffic.node_pattern in the description"));
-  } else {
-    finding.set_passed(v1::ANSWER_NO);
-    finding.set_detail(absl::StrCat("never answered by ", absl::StrJoin(silent, ", "), " in ", answer.requests,
-                                    " requests", counts.empty() ? "" : "; answered: ", counts));
+    return Finding(subject, v1::ANSWER_UNSPECIFIED, why);
   }
-  return finding;
+  if (answer.failures > 0) {
+    return Finding(subject, v1::ANSWER_NO,
+                   absl::StrCat(answer.failures, " of ", answer.requests, " requests failed (", answer.first_failure,
+                                ")", counts.empty() ? "" : "; answered: ", counts));
+  }
+  if (silent.empty()) return Finding(subject, v1::ANSWER_YES, absl::StrCat("every node answered (", counts, ")"));
+  if (answer.nameless > 0) {
+    return Finding(subject, v1::ANSWER_UNSPECIFIED,
+                   absl::StrCat(answer.nameless, " of ", answer.requests,
+                                " answers did not name their node; set traffic.node_pattern in the description"));
+  }
+  return Finding(subject, v1::ANSWER_NO,
+                 absl::StrCat("never answered by ", absl::StrJoin(silent, ", "), " in ", answer.requests, " requests",
+                              counts.empty() ? "" : "; answered: ", counts));
 }
 
 }  // namespace jettyfleet
