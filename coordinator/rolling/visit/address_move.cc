@@ -207,8 +207,7 @@ bool MoveAddresses(const NodeVisit& visit, Turn* turn) {
     const Goal goal = JudgeGoal(turn->op, rule.purpose, dc->fresh.cib, seen);
     if (goal == Goal::kIssue && turn->now < deadline) KeepAway(visit, *dc, rule, turn);
     all = all && goal == Goal::kMet;
-    const std::vector<const IssuedAction*> attempts = turn->op.Attempts(rule.purpose);
-    if (!attempts.empty() && attempts.back()->ended) since = std::max(since, attempts.back()->ended_at);
+    since = std::max(since, turn->op.ShownSince(rule.purpose));
   }
   if (turn->wrote()) return false;
   turn->Ask(*dc, Turn::Fact::kCib, kClusterPoll, since);
