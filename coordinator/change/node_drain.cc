@@ -1,6 +1,5 @@
 #include "coordinator/change/node_drain.h"
 
-#include <algorithm>
 #include <utility>
 #include <vector>
 

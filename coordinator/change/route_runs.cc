@@ -7,7 +7,6 @@
 #include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/fleet/serving.h"
 #include "coordinator/route/route_steps.h"
 #include "coordinator/route/who_is_left.h"
 

@@ -8,7 +8,6 @@
 #include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/leads_to.h"
-#include "coordinator/fleet/serving.h"
 #include "coordinator/route/who_is_left.h"
 
 namespace jettyfleet {

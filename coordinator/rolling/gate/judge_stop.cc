@@ -1,7 +1,6 @@
 #include "coordinator/rolling/gate/judge_stop.h"
 
 #include <algorithm>
-#include <optional>
 #include <set>
 #include <vector>
 

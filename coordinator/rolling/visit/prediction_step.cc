@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <set>
-#include <utility>
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
