@@ -69,7 +69,11 @@ void EvidenceWatch::Collect(const std::string& unit, const std::string& why) {
   command.timeout = kLongest;
   processes_.Run(std::move(command), [this, unit](const CommandResult& ran) {
     v1::EvidenceFact fact;
-    if (ran.Worked() && ran.out.empty()) return;  // it was being stopped
+    // The unit was being stopped. Nothing was kept, so the instance that follows is looked at as soon as it fails.
+    if (ran.Worked() && ran.out.empty()) {
+      collected_.erase(unit);
+      return;
+    }
     if (ran.Worked() && fact.ParseFromString(ran.out)) return on_kept_(fact);
     LogWarning(absl::StrCat("no evidence of ", unit, " was kept: ", ran.err));
   });

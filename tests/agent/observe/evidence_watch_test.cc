@@ -62,6 +62,17 @@ TEST_F(EvidenceWatchTest, WhatWasStoppedIsNot) {
   EXPECT_THAT(runner_.calls, IsEmpty());
 }
 
+// The port closes before systemd says that the unit stops.
+TEST_F(EvidenceWatchTest, ALookAtOneThatWasBeingStoppedDoesNotCountForTheNext) {
+  runner_.answers["inspect"] = ScriptedRunner::Exit(0, "");
+  Answer(v1::ANSWER_NO);
+  loop_->Post([this] { loop_->Exit(0); });
+  loop_->Run();
+  Answer(v1::ANSWER_YES);
+  Answer(v1::ANSWER_NO);
+  EXPECT_THAT(runner_.calls, testing::SizeIs(2));
+}
+
 TEST_F(EvidenceWatchTest, WhatHasLostItsProcessIsNot) {
   Tell("active", 0, "signal");
   Answer(v1::ANSWER_NO);
