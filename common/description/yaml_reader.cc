@@ -33,25 +33,16 @@ bool AllDigits(absl::string_view text) {
 }  // namespace
 
 absl::StatusOr<absl::Duration> ParseShortDuration(absl::string_view text) {
-  absl::Duration unit;
-  absl::string_view digits = text;
-  if (absl::ConsumeSuffix(&digits, "ms")) {
-    unit = absl::Milliseconds(1);
-  } else if (absl::ConsumeSuffix(&digits, "s")) {
-    unit = absl::Seconds(1);
-  } else if (absl::ConsumeSuffix(&digits, "m")) {
-    unit = absl::Minutes(1);
-  } else if (absl::ConsumeSuffix(&digits, "h")) {
-    unit = absl::Hours(1);
-  } else {
-    digits = "";
+  constexpr std::pair<absl::string_view, absl::Duration> kUnits[] = {
+      {"ms", absl::Milliseconds(1)}, {"s", absl::Seconds(1)}, {"m", absl::Minutes(1)}, {"h", absl::Hours(1)}};
+  for (const auto& [suffix, unit] : kUnits) {
+    absl::string_view digits = text;
+    if (!absl::ConsumeSuffix(&digits, suffix)) continue;
+    uint32_t number = 0;
+    if (AllDigits(digits) && absl::SimpleAtoi(digits, &number)) return unit * number;
   }
-  uint32_t number = 0;
-  if (!AllDigits(digits) || !absl::SimpleAtoi(digits, &number)) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        QuoteInput(text), " is not a duration; write a whole number and ms, s, m or h, such as 500ms or 10s"));
-  }
-  return unit * number;
+  return absl::InvalidArgumentError(absl::StrCat(
+      QuoteInput(text), " is not a duration; write a whole number and ms, s, m or h, such as 500ms or 10s"));
 }
 
 std::string FormatShortDuration(absl::Duration duration) {
