@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/description/checks.h"
 
 namespace jettyfleet {
 namespace {
@@ -16,9 +16,7 @@ constexpr std::size_t kLongestSelector = 1000;
 }  // namespace
 
 bool IsLabelText(absl::string_view text) {
-  return !text.empty() && text.size() <= kLongest && std::all_of(text.begin(), text.end(), [](char c) {
-    return absl::ascii_isalnum(c) || c == '_' || c == '-' || c == '.';
-  });
+  return !text.empty() && text.size() <= kLongest && OnlyAlnumAnd("_-.", text);
 }
 
 absl::StatusOr<std::vector<LabelTerm>> ParseSelector(absl::string_view text) {

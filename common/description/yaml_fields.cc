@@ -8,6 +8,7 @@
 #include <map>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -91,10 +92,7 @@ void SetUsual(YamlFile& file, const YamlKey& key, Message* message) {
 
 bool IsWritten(const YamlKey& key, const Message& message) {
   if (key.same_message) {
-    for (const YamlKey& inner : key.keys) {
-      if (IsWritten(inner, message)) return true;
-    }
-    return false;
+    return absl::c_any_of(key.keys, [&message](const YamlKey& inner) { return IsWritten(inner, message); });
   }
   const FieldDescriptor& field = FieldOf(key, message);
   if (field.is_repeated()) return message.GetReflection()->FieldSize(message, &field) > 0;
