@@ -21,9 +21,9 @@ std::vector<Words> LinesOf(const std::string& configuration) {
   return lines;
 }
 
-const std::set<absl::string_view> kSections = {"backend", "cache",       "defaults", "fcgi-app", "frontend",
-                                               "global",  "http-errors", "listen",   "mailers",  "peers",
-                                               "program", "resolvers",   "ring",     "userlist"};
+const std::set<absl::string_view> kSections = {
+    "backend", "cache",       "crt-store", "defaults", "fcgi-app", "frontend",  "global", "http-errors",
+    "listen",  "log-forward", "mailers",   "peers",    "program",  "resolvers", "ring",   "userlist"};
 
 struct Section {
   std::string backend;  // empty: no section with servers
