@@ -25,9 +25,10 @@ bool IsOurs(pugi::xml_node element) {
   return absl::StartsWith(id, kOursPrefix) && !IsPlacement(id) && !absl::StartsWith(id, kReleasePrefix);
 }
 
-std::string ReleaseOf(pugi::xml_node node, const std::string& mark) {
-  for (const pugi::xml_node set : node.children("instance_attributes")) {
-    const pugi::xml_node pair = set.find_child_by_attribute("nvpair", "name", mark.c_str());
+// The value in the first of `parent`'s sets of that kind that has the name; empty: none has.
+std::string FirstValue(pugi::xml_node parent, const char* sets, const char* name) {
+  for (const pugi::xml_node set : parent.children(sets)) {
+    const pugi::xml_node pair = set.find_child_by_attribute("nvpair", "name", name);
     if (pair) return pair.attribute("value").value();
   }
   return "";
@@ -189,7 +190,7 @@ std::vector<v1::ReleaseRuleFact> CibDocument::ReleaseRules() const {
 std::map<std::string, std::string> CibDocument::Releases(const std::string& mark) const {
   std::map<std::string, std::string> releases;
   for (const pugi::xml_node node : Section("nodes").children("node")) {
-    releases[node.attribute("uname").value()] = ReleaseOf(node, mark);
+    releases[node.attribute("uname").value()] = FirstValue(node, "instance_attributes", mark.c_str());
   }
   return releases;
 }
@@ -238,11 +239,7 @@ bool CibDocument::RunsUnit(const std::string& unit) const {
 }
 
 std::string CibDocument::Property(const char* name) const {
-  for (const pugi::xml_node set : Section("crm_config").children("cluster_property_set")) {
-    const pugi::xml_node pair = set.find_child_by_attribute("nvpair", "name", name);
-    if (pair) return pair.attribute("value").value();
-  }
-  return "";
+  return FirstValue(Section("crm_config"), "cluster_property_set", name);
 }
 
 std::pair<const char*, std::string> CibDocument::Renamed(const char* name, const char* old_name) const {
