@@ -55,6 +55,15 @@ class Walk {
  public:
   Walk(const TreeLimits& limits, DigestCache* cache) : limits_(limits), cache_(cache) {}
 
+  // Below the directory `root`, an open descriptor. No symbolic link is followed; its digest is that of its text. Left
+  // out is what rollouts keep beside archives (archive_name.h), and what is gone between being listed and being looked
+  // at.
+  TreeListing Run(int root) {
+    Directory(root, "", 0);
+    return std::move(listing_);
+  }
+
+ private:
   void Directory(int fd, const std::string& path, int depth) {
     if (depth > limits_.deepest) return Stop(absl::StrCat("it is more than ", limits_.deepest, " directories deep"));
     const std::vector<std::string> names = NamesIn(fd, path);
@@ -64,9 +73,6 @@ class Walk {
     }
   }
 
-  TreeListing& listing() { return listing_; }
-
- private:
   void Stop(std::string why) {
     if (listing_.error.empty()) listing_.error = std::move(why);
   }
@@ -136,15 +142,6 @@ class Walk {
   std::size_t name_bytes_ = 0;
 };
 
-// Below the directory `root`, an open descriptor. No symbolic link is followed; its digest is that of its text. Left
-// out is what rollouts keep beside archives (archive_name.h), and what is gone between being listed and being looked
-// at.
-TreeListing WalkTree(int root, const TreeLimits& limits, DigestCache* cache) {
-  Walk walk(limits, cache);
-  walk.Directory(root, "", 0);
-  return std::move(walk.listing());
-}
-
 void ReadUnread(int root, const TreeLimits& limits, DigestCache* cache, std::vector<FoundFile>* files) {
   std::atomic<std::size_t> next = 0;
   const auto work = [&] {
@@ -213,7 +210,7 @@ v1::TreeFact DigestTree(const std::string& root, DigestCache* cache, const TreeL
     Fill({ReadSingle(top.get(), about, limits, cache)}, limits, &fact);
   } else if (!S_ISDIR(about.st_mode)) {
     fact.set_error(absl::StrCat(fact.root(), " is neither a file nor a directory"));
-  } else if (TreeListing listing = WalkTree(top.get(), limits, cache); !listing.error.empty()) {
+  } else if (TreeListing listing = Walk(limits, cache).Run(top.get()); !listing.error.empty()) {
     fact.set_error(absl::StrCat(fact.root(), ": ", listing.error));
   } else {
     ReadUnread(top.get(), limits, cache, &listing.files);
