@@ -85,10 +85,8 @@ void TakeCommand(const std::vector<std::string>& argv, JettyLayout* layout) {
       break;
     }
     if (!absl::ConsumePrefix(&argument, "-D")) continue;
-    const std::size_t equals = argument.find('=');
-    const bool has_value = equals != absl::string_view::npos;
-    layout->system_properties[std::string(argument.substr(0, equals))] =
-        has_value ? std::string(argument.substr(equals + 1)) : "";
+    const std::pair<std::string, std::string> property = absl::StrSplit(argument, absl::MaxSplits('=', 1));
+    layout->system_properties[property.first] = property.second;
   }
 }
 
@@ -212,11 +210,8 @@ JettyLayout OfStart(const JettyStart& start, const std::string& defaults) {
     TakeCommand(start.exec_start, &layout);
   } else {
     // jetty.sh: the words of these two come before and behind start.jar.
-    std::vector<std::string> command = {"java"};
-    for (const absl::string_view word : absl::StrSplit(Variable("JAVA_OPTIONS", layout), ' ', absl::SkipWhitespace())) {
-      command.emplace_back(word);
-    }
-    TakeCommand(command, &layout);
+    const std::string command = absl::StrCat("java ", Variable("JAVA_OPTIONS", layout));
+    TakeCommand(absl::StrSplit(command, ' ', absl::SkipWhitespace()), &layout);
     layout.arguments = absl::StrSplit(Variable("JETTY_ARGS", layout), ' ', absl::SkipWhitespace());
     layout.java = Variable("JAVA", layout);
   }

@@ -43,9 +43,7 @@ std::optional<std::string> ValueOf(const pugi::xml_node& element, const XmlLooku
       part = child.value();
     } else if (child.type() == pugi::node_comment) {
       part = "";
-    } else if (name == "Property") {
-      part = LookUp(child, lookup.properties, lookup, depth);
-    } else if (name == "SystemProperty") {
+    } else if (name == "Property" || name == "SystemProperty") {
       // start.jar makes a property of every system property that its files set.
       part = LookUp(child, lookup.properties, lookup, depth);
     } else if (name == "Env") {

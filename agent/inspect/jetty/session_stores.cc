@@ -52,9 +52,8 @@ std::string KindByName(absl::string_view lower_name) {
 
 // Empty: the module is about no store.
 std::string KindOfModule(const std::string& module) {
-  absl::string_view name = module;
-  const std::string lower = absl::AsciiStrToLower(name);
-  name = lower;
+  const std::string lower = absl::AsciiStrToLower(module);
+  absl::string_view name = lower;
   if (absl::ConsumePrefix(&name, "session-store-")) return name == "cache" ? kSecondLevel : KindByName(name);
   // Third-party ones have names of their own.
   const std::string kind = absl::StrContains(name, "session") ? KindByName(name) : "";
