@@ -18,8 +18,8 @@ namespace {
 constexpr char kAptTimer[] = "apt-daily-upgrade.timer";
 // Its package brings it, and only that package upgrades by itself.
 constexpr char kUnattended[] = "unattended-upgrades.service";
-// These install whatever dnf-automatic's configuration says.
-constexpr const char* kDnfInstallTimers[] = {"dnf-automatic-install.timer"};
+// This installs whatever dnf-automatic's configuration says.
+constexpr char kDnfInstallTimer[] = "dnf-automatic-install.timer";
 // These do as it says.
 constexpr const char* kDnfTimers[] = {"dnf-automatic.timer", "dnf5-automatic.timer"};
 constexpr char kDnfConfiguration[] = "/etc/dnf/automatic.conf";
@@ -52,8 +52,7 @@ constexpr char kUnitInterface[] = "org.freedesktop.systemd1.Unit";
 constexpr const char* kUnits[] = {"corosync.service", "pacemaker.service", "pcsd.service"};
 
 std::vector<std::string> UpdateUnits() {
-  std::vector<std::string> units = {kAptTimer, kUnattended};
-  units.insert(units.end(), std::begin(kDnfInstallTimers), std::end(kDnfInstallTimers));
+  std::vector<std::string> units = {kAptTimer, kUnattended, kDnfInstallTimer};
   units.insert(units.end(), std::begin(kDnfTimers), std::end(kDnfTimers));
   return units;
 }
@@ -94,9 +93,7 @@ std::vector<std::string> WhatInstallsUpdates(const UpdateSettings& settings) {
   const bool apt_is_on = settings.apt_enable.empty() || IsOn(settings.apt_enable);
   if (apt_is_on && has(kAptTimer, true) && has(kUnattended, false) && IsOn(settings.apt_periodic))
     found.emplace_back(kAptTimer);
-  for (const char* const timer : kDnfInstallTimers) {
-    if (has(timer, true)) found.emplace_back(timer);
-  }
+  if (has(kDnfInstallTimer, true)) found.emplace_back(kDnfInstallTimer);
   for (const char* const timer : kDnfTimers) {
     if (has(timer, true) && AppliesUpdates(settings.dnf_automatic)) found.emplace_back(timer);
   }

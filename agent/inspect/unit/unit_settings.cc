@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -118,15 +119,13 @@ std::vector<std::string> WritablePaths(const BusProperties& properties) {
   return paths;
 }
 
-std::vector<std::string> Starters(const BusProperties& properties) {
-  std::vector<std::string> units;
+std::set<std::string> Starters(const BusProperties& properties) {
+  std::set<std::string> units;
   for (const char* const name : kStarters) {
     for (const std::string& unit : properties.All(name)) {
-      if (!absl::EndsWith(unit, ".target")) units.push_back(unit);
+      if (!absl::EndsWith(unit, ".target")) units.insert(unit);
     }
   }
-  std::sort(units.begin(), units.end());
-  units.erase(std::unique(units.begin(), units.end()), units.end());
   return units;
 }
 
@@ -140,7 +139,7 @@ void SetFromProperties(const BusProperties& properties, UnitState* state) {
     setting->set_name(name);
     setting->set_value(SettingText(properties, name));
   }
-  for (std::string& unit : Starters(properties)) state->facts.add_started_by(std::move(unit));
+  for (const std::string& unit : Starters(properties)) state->facts.add_started_by(unit);
   if (const std::string path = properties.One("FragmentPath"); !path.empty()) {
     state->facts.mutable_fragment()->set_path(path);
   }
