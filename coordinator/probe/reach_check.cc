@@ -49,8 +49,6 @@ void Count(SessionVerdict verdict, WalkAnswer* answer) {
   }
 }
 
-using SteadyClock = std::chrono::steady_clock;
-
 constexpr uint32_t kMostRequestsPerNode = 12;
 constexpr std::chrono::seconds kLongest(10);
 

@@ -79,14 +79,10 @@ void CookieJar::Store(absl::string_view set_cookie, absl::Time now) {
 }
 
 std::string CookieJar::Header(absl::Time now) {
+  std::erase_if(cookies_, [now](const auto& entry) { return entry.second.expires_at <= now; });
   std::string header;
-  for (auto it = cookies_.begin(); it != cookies_.end();) {
-    if (it->second.expires_at <= now) {
-      it = cookies_.erase(it);
-      continue;
-    }
-    absl::StrAppend(&header, header.empty() ? "" : "; ", it->first, "=", it->second.value);
-    ++it;
+  for (const auto& [name, cookie] : cookies_) {
+    absl::StrAppend(&header, header.empty() ? "" : "; ", name, "=", cookie.value);
   }
   return header;
 }
