@@ -12,12 +12,6 @@ namespace {
 
 constexpr absl::string_view kSystemd = "systemd:";
 
-bool Failed(const v1::ClusterFact& cluster, const std::string& resource, const std::string& node) {
-  return std::any_of(cluster.failures().begin(), cluster.failures().end(), [&](const v1::FailureFact& failure) {
-    return PrimitiveOf(failure.resource()) == resource && failure.node() == node;
-  });
-}
-
 std::string Nodes(const std::vector<std::string>& nodes) {
   return nodes.empty() ? "no node" : absl::StrJoin(nodes, ", ");
 }
@@ -31,12 +25,10 @@ Disruption DisruptionOf(const v1::Action& action, const v1::Prediction& predicti
     disruption.unknown = !harmless_kind;
     return disruption;
   }
-  const std::string dc = QuorateDc(view);
-  if (dc.empty()) {
+  if (QuorateDc(view).empty()) {
     disruption.unknown = true;
     return disruption;
   }
-  const v1::ClusterFact& cluster = view.nodes.at(dc).report.cluster();
   const Instances now = InstancesOf(view);
   std::set<std::string> nodes;
   for (const v1::PredictedOperation& operation : prediction.operations()) {
@@ -45,7 +37,7 @@ Disruption DisruptionOf(const v1::Action& action, const v1::Prediction& predicti
     const auto running = now.placement.find(resource);
     if (running == now.placement.end()) continue;
     if (std::find(running->second.begin(), running->second.end(), operation.node()) == running->second.end()) continue;
-    if (Failed(cluster, resource, operation.node())) continue;
+    if (!FailureOn(view, resource, operation.node()).empty()) continue;
     disruption.instances.push_back(absl::StrCat(resource, " on ", operation.node()));
     nodes.insert(operation.node());
   }
