@@ -53,8 +53,7 @@ std::string Today(const CheckInput& input) { return absl::FormatTime("%Y-%m-%d",
 Verdict Overrides(const CheckInput& input) {
   Verdict verdict = Passed(absl::StrCat(input.view.description.checks_size(), " checks overridden"));
   for (const v1::CheckOverride& override : input.view.description.checks()) {
-    const bool known = std::any_of(AllChecks().begin(), AllChecks().end(),
-                                   [&](const Check& check) { return override.id() == check.id; });
+    const bool known = FindBy(AllChecks(), &Check::id, override.id()) != nullptr;
     if (!known) verdict.evidence.emplace_back("", absl::StrCat(override.id(), ": unknown check"));
     // Dates of this form are in the order of their letters.
     if (known && override.until() < Today(input)) {

@@ -94,10 +94,14 @@ struct Sightings {
   std::map<std::string, std::string> problems;          // by path
 };
 
-Sightings SightingsOf(const CheckInput& input, const std::vector<v1::MarkerSighting>& all,
-                      const v1::ResourceDescription& resource) {
+// What the node saw of the others' markers; an error: why that is not known.
+absl::StatusOr<Sightings> SightingsAt(const CheckInput& input, const std::string& node,
+                                      const v1::ResourceDescription& resource) {
+  const auto look = input.hosts.find(node);
+  if (look == input.hosts.end()) return absl::UnavailableError("no agent is connected");
+  if (!look->second.sightings.ok()) return look->second.sightings.status();
   Sightings sightings;
-  for (const v1::MarkerSighting& sighting : all) {
+  for (const v1::MarkerSighting& sighting : *look->second.sightings) {
     if (sighting.resource() != resource.name()) continue;
     if (sighting.seen() == v1::ANSWER_YES) {
       sightings.owners[sighting.path()].insert(OwnerOf(input, sighting.marker()));
@@ -106,15 +110,6 @@ Sightings SightingsOf(const CheckInput& input, const std::vector<v1::MarkerSight
     }
   }
   return sightings;
-}
-
-// What the node saw of the others' markers; an error: why that is not known.
-absl::StatusOr<Sightings> SightingsAt(const CheckInput& input, const std::string& node,
-                                      const v1::ResourceDescription& resource) {
-  const auto look = input.hosts.find(node);
-  if (look == input.hosts.end()) return absl::UnavailableError("no agent is connected");
-  if (!look->second.sightings.ok()) return look->second.sightings.status();
-  return SightingsOf(input, *look->second.sightings, resource);
 }
 
 Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -141,8 +136,7 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
           unknown.push_back(absl::StrCat(path.path(), ": no marker could be created there",
                                          path.writable_error().empty() ? "" : ": ", path.writable_error()));
         }
-        if (!unknown.empty()) return NotSeen(absl::StrJoin(unknown, "\n"));
-        return Good("contains no other node's marker");
+        return Worst(bad, unknown, Good("contains no other node's marker"));
       },
       "each node has its own directories: no node saw another's marker", "another node uses the same directory");
 }
