@@ -207,8 +207,7 @@ std::string OtherStandbyOfOurs(const CibDocument& cib, const CibLease& lease, ab
 // What the CIB holds under its id is the same, with an earlier end.
 bool Outlasts(const CibLease& lease, const CibDocument& cib) {
   const std::optional<v1::CibEntryFact> held = cib.FindOurs(lease.id);
-  return held.has_value() && held->kind() == lease.kind && held->node() == lease.node && held->has_ends_at() &&
-         FromProto(held->ends_at()) < lease.end;
+  return held.has_value() && Holds(*held, lease) && FromProto(held->ends_at()) < lease.end;
 }
 
 // Nobody has to be asked again: the node is out already.
