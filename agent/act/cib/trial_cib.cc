@@ -23,10 +23,7 @@ pugi::xml_node FindById(pugi::xml_node section, const std::string& id) {
 }
 
 pugi::xml_node FindNode(pugi::xml_node section, const char* element, const std::string& name) {
-  for (const pugi::xml_node node : section.children(element)) {
-    if (node.attribute("uname").value() == name) return node;
-  }
-  return {};
+  return section.find_child_by_attribute(element, "uname", name.c_str());
 }
 
 using Attributes = std::initializer_list<std::pair<const char*, std::string>>;
