@@ -27,7 +27,7 @@ struct WantedPath {
 //
 // In the unit's mount namespace while it runs, else in this program's. Blocks for 2 s at most, also where a file server
 // does not answer: then that path's `error` says so. `writable` is unset while the unit is stopped, and
-// `writable_error` says so. Nothing is written. Any thread. The program has to call RunPathWorker (path_worker.h) first
+// `writable_error` says so. Nothing is written. Any thread. The program has to call RunPathWorker (below) first
 // thing in main.
 std::vector<v1::PathFact> InspectPaths(const std::vector<WantedPath>& wanted, const UnitState& unit);
 
