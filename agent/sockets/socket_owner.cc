@@ -160,7 +160,8 @@ std::vector<pid_t> OthersOfProgram(pid_t pid) {
   if (program.empty()) return others;
   for (const std::string& name : NamesIn("/proc", kMostConnections)) {
     pid_t other = 0;
-    if (!absl::SimpleAtoi(name, &other) || other == pid || other == parent || others.size() == kMostPredecessors) continue;
+    if (!absl::SimpleAtoi(name, &other) || other == pid || other == parent || others.size() == kMostPredecessors)
+      continue;
     if (ProgramOf(other) == program) others.push_back(other);
   }
   return others;

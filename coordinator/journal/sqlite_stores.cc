@@ -134,8 +134,7 @@ absl::StatusOr<std::vector<v1::ClusterDescription>> SqliteFleetStore::Descriptio
 absl::Status SqliteFleetStore::RememberAnswer(const std::string& key, const std::string& answer) {
   if (absl::Status checked = CheckKey(key); !checked.ok()) return checked;
   if (answer.size() > kLargestAnswerBytes) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("an answer of ", answer.size(), " bytes is too large to be stored"));
+    return absl::InvalidArgumentError(absl::StrCat("an answer of ", answer.size(), " bytes is too large to be stored"));
   }
   const absl::Time now = clock_.WallNow();
   return database_.Write(RecordUse::kOrdinary, [&] {

@@ -1,4 +1,3 @@
-
 #include <optional>
 #include <pugixml.hpp>
 #include <utility>

@@ -52,7 +52,11 @@ absl::Status ApplyInOrder(std::vector<v1::JournalRecord> records, absl::Time now
 }  // namespace
 
 OperationRunner::OperationRunner(Journal& journal, Dispatcher& dispatcher, const Clock& clock, Decider decide)
-    : journal_(journal), dispatcher_(dispatcher), clock_(clock), decide_(std::move(decide)), outlet_(journal, dispatcher) {}
+    : journal_(journal),
+      dispatcher_(dispatcher),
+      clock_(clock),
+      decide_(std::move(decide)),
+      outlet_(journal, dispatcher) {}
 
 absl::Status OperationRunner::Begin(v1::JournalRecord operation_began) {
   // Tried first on a copy: a record that cannot be applied must not become durable.

@@ -1,4 +1,3 @@
-
 #include "absl/strings/str_format.h"
 #include "agent/act/undo.h"
 #include "tests/agent/act/actor_fixture.h"

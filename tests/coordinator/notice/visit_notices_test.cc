@@ -1,9 +1,8 @@
-#include "coordinator/notice/notices.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "common/proto_time.h"
+#include "coordinator/notice/notices.h"
 #include "tests/coordinator/verify/described_cluster.h"
 
 namespace jettyfleet {

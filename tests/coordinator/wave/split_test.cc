@@ -1,9 +1,8 @@
-#include "coordinator/wave/fleet_run.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/wave/fleet_run.h"
 
 namespace jettyfleet {
 namespace {
