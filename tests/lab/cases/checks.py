@@ -234,13 +234,13 @@ def test_full_checks_of_the_resource(lab):
     _fire_together(
         lab, ({"resource.monitor": "every 77s"}, _pcs(lab, "resource", "update", "jetty", "op", "monitor", "interval=77s"),
               _described(lab), None),
-        ({"resource.clone-settings-on-clone": "clone-max=3 stands on the primitive"},
+        ({"resource.clone-settings-on-clone": "clone-max=3 is set on the primitive"},
          _pcs(lab, "resource", "meta", "jetty", "clone-max=3"), _pcs(lab, "resource", "meta", "jetty", "clone-max="), None),
         ({"resource.not-pinned": "score 50"}, _pcs(lab, "constraint", "location", "jetty-clone", "prefers", f"{NODE}=50"),
          _pcs(lab, "constraint", "delete", f"location-jetty-clone-{NODE}-50"), None),
         ({"resource.healthy": "unmanaged"}, _pcs(lab, "resource", "unmanage", "jetty"),
          _pcs(lab, "resource", "manage", "jetty"), None))
-    lab.harms(2 * harm.STOP)
+    lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
     _fires(lab, {"resource.cloned": "is not cloned"}, _pcs(lab, "resource", "unclone", "jetty"), _described(lab))
     lab.harms(harm.errors(30))
     _fires(lab, {"resource.exists": "no resource runs"}, _pcs(lab, "resource", "delete", "jetty-clone"), _described(lab))

@@ -39,7 +39,7 @@ def _mends(lab, *steps, running_go_on=True):
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     primitive, clone = clone_of(lab)
-    lab.harms(2 * harm.STOP)
+    lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
     pcs(lab, "resource", "unclone", clone)
     idle(lab)
     pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
