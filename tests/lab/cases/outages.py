@@ -48,7 +48,7 @@ def test_full_a_release_mends_nodes_whose_jetty_does_not_start(lab):
 
 
 def test_full_a_release_mends_one_node_and_nobody_feels_it(lab):
-    lab.harms(harm.STOP)  # the copy by hand
+    lab.harms(harm.CUT)  # the copy by hand
     nobody_felt_it(lab, _mended(lab, wars.does_not_deploy(), [lab.other_than_dc()]))
 
 

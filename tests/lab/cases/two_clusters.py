@@ -10,8 +10,6 @@ from labkit import wars
 from rollouts import TARGET, digests, nobody_felt_it, push
 
 DESCRIPTIONS = ("/root/cluster.yaml", "/root/cluster-2.yaml")
-# Both clusters share this machine's processors, so that answer times say nothing of the archive.
-BAKE = ("--bake", "5s", "--budget-slower", "0")
 
 
 def _ids(result):
@@ -51,7 +49,7 @@ def test_rollouts_go_side_by_side_and_back(lab):
     version = f"1.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
     # A cluster of two has one left while the other is out.
-    rollouts = _ids(lab.jettyfleet("rollout", "start", "-l", "site=lab", "--archive", archive, *BAKE, "--detach",
+    rollouts = _ids(lab.jettyfleet("rollout", "start", "-l", "site=lab", "--archive", archive, "--bake", "5s", "--detach",
                                    "--why", "lab test"))
     check(len(rollouts) == len(lab.clusters), str(rollouts))
     again = lab.jettyfleet("rollout", "start", lab.clusters[0].name, "--archive", archive, "--why", "lab test")
@@ -89,7 +87,9 @@ def test_a_drill_on_one_and_a_rollout_on_the_other(lab):
     version = f"1.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
     rolled, drilled = lab.clusters
-    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, *BAKE, "--why", "lab test")
+    # Both share this machine's processors, so that answer times say nothing of the archive.
+    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, "--bake", "5s", "--budget-slower", "0",
+                                        "--why", "lab test")
     drill = lab.drill_in_background(drilled.name, "--scenario", "evict", "--why", "lab test")
     _side_by_side(lab, [rollout, drill])
 
@@ -120,7 +120,7 @@ def whole(lab, operation, seconds=400):
 
 def _in_waves(lab, archive):
     begun = lab.jettyfleet("rollout", "start", "-l", "site=lab", "--waves", "1,100%", "--wave-bake", "5s",
-                           "--take-back", "--archive", archive, *BAKE, "--detach", "--why", "lab test")
+                           "--take-back", "--archive", archive, "--bake", "5s", "--detach", "--why", "lab test")
     check(begun.code == 0, str(begun))
     return next(word for word in begun.out.split() if word.startswith("fr-"))
 
