@@ -426,52 +426,46 @@ class Parts final : public Coordinator {
   CoreLoop page_loop_{clock_};
   Registry registry_{stores_.uuid, stores_.epoch, settings_.host,
                      stores_.material.has_value() ? stores_.material->info.not_after : absl::InfiniteFuture()};
+  const Desk desk_{core_, registry_, clock_};
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, stores_.uuid};
+  AgentDesk agents_{desk_, events_, stores_.uuid};
   ClusterClaims claims_{journal_, clock_};
-  OperationDesk operations_{core_, registry_, agents_, journal_, journal_.history_store(), clock_, claims_, MakeProbe};
+  OperationDesk operations_{desk_, agents_, journal_, journal_.history_store(), claims_, MakeProbe};
   AlertWatch alerts_{core_, calendar_loop_, clock_, AskAlerts};
   VisitNotices visits_;
   ArchiveDesk archives_{archive_loop_, clock_, *stores_.contents, *stores_.archives};
-  RolloutDesk rollouts_{core_, registry_, agents_, operations_, archives_, clock_};
-  FreshLook look_{core_, registry_, agents_, clock_};
-  ChangeDesk changes_{core_, registry_, agents_, look_, journal_, clock_, claims_, MakeProbe};
-  ApplyDesk applies_{changes_, registry_, agents_, look_, journal_, store_, clock_};
-  FleetDesk fleet_{core_,  registry_, look_,        claims_,
-                   store_, clock_,    stores_.uuid, [this] { return standbys_.Describe(); }};
-  DocumentDesk documents_{registry_, agents_, clock_};
-  RouteDesk routes_{changes_, registry_, look_, clock_};
-  RecoverDesk recover_{core_, registry_, agents_, changes_, clock_, claims_, events_};
-  CatchUpDesk catch_ups_{
-      core_, registry_, agents_, claims_, events_, clock_, std::bind_front(&RolloutDesk::CatchUp, &rollouts_)};
+  RolloutDesk rollouts_{desk_, agents_, operations_, archives_};
+  FreshLook look_{desk_, agents_};
+  ChangeDesk changes_{desk_, agents_, look_, journal_, claims_, MakeProbe};
+  ApplyDesk applies_{desk_, changes_, agents_, look_, journal_, store_};
+  FleetDesk fleet_{desk_, look_, claims_, store_, stores_.uuid, [this] { return standbys_.Describe(); }};
+  DocumentDesk documents_{desk_, agents_};
+  RouteDesk routes_{desk_, changes_, look_};
+  RecoverDesk recover_{desk_, agents_, changes_, claims_, events_};
+  CatchUpDesk catch_ups_{desk_, agents_, claims_, events_, std::bind_front(&RolloutDesk::CatchUp, &rollouts_)};
   Suspicions suspicions_{registry_, agents_, events_};
-  StrayDesk strays_{core_, registry_, agents_, journal_, notes_, claims_, events_, clock_};
-  CheckDesk checks_{
-      core_, registry_, agents_, clock_, {.traffic = LookAtTraffic, .judge = JudgeChecks, .overall = OverallOf}};
+  StrayDesk strays_{desk_, agents_, journal_, notes_, claims_, events_};
+  CheckDesk checks_{desk_, agents_, {.traffic = LookAtTraffic, .judge = JudgeChecks, .overall = OverallOf}};
   OwnDirectories directories_{registry_, checks_};
-  DryRunDesk dry_runs_{registry_, agents_, claims_, clock_};
+  DryRunDesk dry_runs_{desk_, agents_, claims_};
   BackupDesk backups_{core_, journal_.database(), absl::StrCat(settings_.state, "/journal.backup"), clock_};
   HistorySweep sweep_{journal_.history_store(), settings_.retention, clock_};
   const std::function<std::string(const std::string&)> holder_ = std::bind_front(&ClusterClaims::HolderOf, &claims_);
   // Makes an event that is about no cluster.
   const std::function<void(const std::string&)> note_ = std::bind_front(&EventLog::Add, &events_, "", "");
   NoticeDesk notices_{
-      core_,
+      desk_,
       notice_loop_,
-      registry_,
       notes_,
-      clock_,
       stores_.fleet,
       stores_.uuid,
       {.send =
            [this](const v1::Notice& notice) { return SendNotice(settings_.notify, notice, kLongestNotice, ending_); },
        .holder = holder_}};
   ScheduleDesk schedules_{
-      core_,
+      desk_,
       calendar_loop_,
-      registry_,
       notes_,
-      clock_,
       settings_.drills_at_once,
       {.calendar = AskCalendar,
        .start = [this](const v1::DrillSpec& spec, std::string* id) { return operations_.Start(spec, id); },
@@ -484,10 +478,8 @@ class Parts final : public Coordinator {
              notices_.Tell(notice);
            }}};
   WaveDesk waves_{
-      core_,
-      registry_,
+      desk_,
       notes_,
-      clock_,
       {.resolve = std::bind_front(&RolloutDesk::Resolve, &rollouts_),
        .hold = [this](const std::string& holder,
                       std::vector<std::string> contents) { archives_.Hold(holder, "", std::move(contents)); },
@@ -505,12 +497,7 @@ class Parts final : public Coordinator {
        .holder = holder_,
        .note = note_,
        .tell = [this](const v1::FleetOperation& operation) { notices_.Tell(NoticeOf(operation)); }}};
-  YearDesk years_{core_,
-                  registry_,
-                  journal_.history_store(),
-                  notes_,
-                  clock_,
-                  stores_.fleet,
+  YearDesk years_{desk_, journal_.history_store(), notes_, stores_.fleet,
                   std::bind_front(&OperationDesk::Get, &operations_, "")};
   StandbyDesk standbys_{core_,
                         calendar_loop_,
@@ -533,8 +520,7 @@ class Parts final : public Coordinator {
        .fleet = [this](const std::string& id, v1::FleetOperation* fleet) { return waves_.Get(id, fleet).ok(); },
        .holder = holder_,
        .note = [this](const std::string& cluster, const std::string& text) { events_.Add(cluster, "", text); }}};
-  MetricsPage metrics_{
-      core_, registry_, deny_list_, notes_, clock_, stores_.fleet, [this] { return standbys_.Describe(); }};
+  MetricsPage metrics_{desk_, deny_list_, notes_, stores_.fleet, [this] { return standbys_.Describe(); }};
 
   PageDesk pages_{
       core_,

@@ -65,14 +65,6 @@ v1::ActionResult Unanswered(const std::string& action_id, const std::string& why
 
 }  // namespace
 
-AgentDesk::AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock,
-                     std::string coordinator_uuid)
-    : core_(core),
-      registry_(registry),
-      events_(events),
-      clock_(clock),
-      coordinator_uuid_(std::move(coordinator_uuid)) {}
-
 void AgentDesk::Start() { Heartbeat(); }
 
 absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, const Identity& caller,

@@ -11,19 +11,16 @@
 #include <string>
 #include <utility>
 
-#include "common/clock.h"
 #include "common/identity.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/fleet/start_times.h"
 #include "coordinator/server/agent/agent_session.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/event/event_log.h"
 
 namespace jettyfleet {
 
-// Core thread only; owned by the Coordinator.
-class AgentDesk final : public AgentSessionHandler, public Agents {
+class AgentDesk final : public Desk, public AgentSessionHandler, public Agents {
  public:
   struct Callbacks {
     // The cluster's view changed, or an answer has come that somebody on it waited for.
@@ -34,7 +31,8 @@ class AgentDesk final : public AgentSessionHandler, public Agents {
     std::function<bool(const std::string& cluster)> is_claimed;
   };
 
-  AgentDesk(CoreLoop& core, Registry& registry, EventLog& events, const Clock& clock, std::string coordinator_uuid);
+  AgentDesk(const Desk& desk, EventLog& events, std::string coordinator_uuid)
+      : Desk(desk), events_(events), coordinator_uuid_(std::move(coordinator_uuid)) {}
 
   // Before any agent connects.
   void set_callbacks(Callbacks callbacks) { callbacks_ = std::move(callbacks); }
@@ -96,10 +94,7 @@ class AgentDesk final : public AgentSessionHandler, public Agents {
   void Heartbeat();
   bool IsBusy(const HostKey& key) const;
 
-  CoreLoop& core_;
-  Registry& registry_;
   EventLog& events_;
-  const Clock& clock_;
   const std::string coordinator_uuid_;
   Callbacks callbacks_;
   std::map<HostKey, Peer> peers_;

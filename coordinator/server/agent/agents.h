@@ -7,9 +7,7 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
+#include "coordinator/server/desk.h"
 #include "proto/action.pb.h"
 #include "proto/session.pb.h"
 
@@ -54,14 +52,12 @@ class Agents {
 
 // Has hosts look again before an answer is given, so that it rests on nothing older than the question.
 
-// Core thread only; owned by the Coordinator.
-class FreshLook {
+class FreshLook : public Desk {
  public:
   // Called with the time of the question: what a host's Freshness puts before it was not seen again in time.
   using Done = std::function<void(absl::Time since)>;
 
-  FreshLook(CoreLoop& core, Registry& registry, Agents& agents, const Clock& clock)
-      : core_(core), registry_(registry), agents_(agents), clock_(clock) {}
+  FreshLook(const Desk& desk, Agents& agents) : Desk(desk), agents_(agents) {}
 
   // Every node (cluster, CIB, units, HTTP) and every load balancer of a cluster that the registry knows, or was
   // asked about. `done` is called when all that are connected have answered, or after 8 s.
@@ -70,10 +66,7 @@ class FreshLook {
  private:
   void Wait(const std::string& cluster, absl::Time since, Done done);
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
-  const Clock& clock_;
 };
 
 }  // namespace jettyfleet

@@ -8,9 +8,7 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
 #include "coordinator/change/apply_run.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/plan/planner.h"
@@ -18,27 +16,20 @@
 #include "coordinator/server/agent/agent_desk.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/change/change_desk.h"
+#include "coordinator/server/desk.h"
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. `who` is the caller's identity in words, for records. Clusters named in
 // requests have to be known to the registry; what is not is NOT_FOUND.
-class ApplyDesk {
+class ApplyDesk : public Desk {
  public:
   using ProgressStream = ResponseStream<v1::ApplyProgress>;
-  using Done = std::function<void(absl::Status)>;
 
-  // All are borrowed and outlive it.
-  ApplyDesk(ChangeDesk& changes, Registry& registry, AgentDesk& agents, FreshLook& look, const Journal& journal,
-            FleetStore& store, const Clock& clock)
-      : changes_(changes),
-        registry_(registry),
-        agents_(agents),
-        look_(look),
-        journal_(journal),
-        store_(store),
-        clock_(clock) {}
+  ApplyDesk(const Desk& desk, ChangeDesk& changes, AgentDesk& agents, FreshLook& look, const Journal& journal,
+            FleetStore& store)
+      : Desk(desk), changes_(changes), agents_(agents), look_(look), journal_(journal), store_(store) {}
 
   struct Follower {
     // It has another description.
@@ -80,12 +71,10 @@ class ApplyDesk {
   void FinishPlan(const v1::ClusterDescription& description, v1::PlanResponse* response, Done done);
 
   ChangeDesk& changes_;
-  Registry& registry_;
   AgentDesk& agents_;
   FreshLook& look_;
   const Journal& journal_;
   FleetStore& store_;
-  const Clock& clock_;
   Follower follower_;
   std::map<std::string, Applying> applying_;  // by cluster
 };

@@ -14,14 +14,12 @@ constexpr absl::Duration kTick = absl::Milliseconds(100);
 
 }  // namespace
 
-ChangeDesk::ChangeDesk(CoreLoop& core, Registry& registry, Agents& agents, FreshLook& look, Journal& journal,
-                       const Clock& clock, ClusterClaims& claims, ProbeFactory make_probe)
-    : core_(core),
-      registry_(registry),
+ChangeDesk::ChangeDesk(const Desk& desk, Agents& agents, FreshLook& look, Journal& journal, ClusterClaims& claims,
+                       ProbeFactory make_probe)
+    : Desk(desk),
       agents_(agents),
       look_(look),
       journal_(journal),
-      clock_(clock),
       claims_(claims),
       make_probe_(std::move(make_probe)) {}
 
@@ -131,7 +129,7 @@ void ChangeDesk::Traffic(const TrafficCommand& command, Running* running) {
 }
 
 void ChangeDesk::Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
-                         v1::RestoreResponse* response, std::function<void(absl::Status)> done) {
+                         v1::RestoreResponse* response, Done done) {
   Order order;
   order.book = {NewOperationId("rs", clock_.WallNow()), cluster, who, why};
   order.run = std::make_unique<EndAllRun>(take_over, response);

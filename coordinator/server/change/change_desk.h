@@ -10,16 +10,14 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
 #include "coordinator/change/change.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/probe/reach_check.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/outlet/change_outlet.h"
 #include "proto/fleet.pb.h"
 
@@ -30,7 +28,7 @@ inline RecordHead HeadOf(const ActBook& book, absl::Time now) {
 }
 
 // Core thread only; owned by the Coordinator. A change goes on when nobody watches it any more.
-class ChangeDesk {
+class ChangeDesk : public Desk {
  public:
   using ProbeFactory = std::function<std::unique_ptr<TrafficProbe>()>;
 
@@ -50,9 +48,8 @@ class ChangeDesk {
     std::function<void(const absl::Status& status)> ended;
   };
 
-  // All are borrowed and outlive it.
-  ChangeDesk(CoreLoop& core, Registry& registry, Agents& agents, FreshLook& look, Journal& journal, const Clock& clock,
-             ClusterClaims& claims, ProbeFactory make_probe);
+  ChangeDesk(const Desk& desk, Agents& agents, FreshLook& look, Journal& journal, ClusterClaims& claims,
+             ProbeFactory make_probe);
 
   // On an error nothing has begun, and `ended` is not called: another operation holds the cluster
   // (FailedPrecondition), or the journal took no record.
@@ -62,7 +59,7 @@ class ChangeDesk {
   // operation may hold it. `done` is called when every undo has been answered, after a minute at the latest; `response`
   // lives until then.
   void Restore(const std::string& cluster, const std::string& who, const std::string& why, bool take_over,
-               v1::RestoreResponse* response, std::function<void(absl::Status)> done);
+               v1::RestoreResponse* response, Done done);
 
   // An operator ("WHO", "WHO: WHY") wants what runs on the cluster to end.
   void Abort(const std::string& cluster, const std::string& by);
@@ -91,12 +88,9 @@ class ChangeDesk {
   void Walk(const std::string& cluster, WalkOrder order);
   void Traffic(const TrafficCommand& command, Running* running);
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
   FreshLook& look_;
   Journal& journal_;
-  const Clock& clock_;
   ClusterClaims& claims_;
   const ProbeFactory make_probe_;
   std::map<std::string, std::unique_ptr<Running>> running_;  // by cluster

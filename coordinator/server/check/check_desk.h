@@ -13,21 +13,18 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/rolling/operation.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/check/check_run.h"
+#include "coordinator/server/desk.h"
 #include "proto/check.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. On each cluster one check runs at a time. Whoever asks while it runs
 // waits for the next, which all who wait share: its answer rests on nothing older than their questions.
-class CheckDesk {
+class CheckDesk : public Desk {
  public:
-  using Done = std::function<void(absl::Status)>;
   struct Seams {
     // Blocks, on a thread of its own.
     std::function<std::vector<TrafficLook>(const std::vector<ReachQuestion>&, const std::atomic<bool>& stop)> traffic;
@@ -37,8 +34,7 @@ class CheckDesk {
     std::function<v1::Answer(const std::vector<v1::Finding>& findings)> overall;
   };
 
-  CheckDesk(CoreLoop& core, Registry& registry, Agents& agents, const Clock& clock, Seams seams)
-      : core_(core), registry_(registry), agents_(agents), clock_(clock), seams_(std::move(seams)) {}
+  CheckDesk(const Desk& desk, Agents& agents, Seams seams) : Desk(desk), agents_(agents), seams_(std::move(seams)) {}
 
   // `cluster` is known to the registry. `done` is called once, with RESOURCE_EXHAUSTED where too many wait already;
   // till then `response` must stay. The result names the caller in Cancel.
@@ -86,10 +82,7 @@ class CheckDesk {
   void AskTraffic(const std::string& name, Running* running);
   void Answer(const std::string& name, Running* running);
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
-  const Clock& clock_;
   const Seams seams_;
   uint64_t next_caller_ = 1;
   uint64_t next_ticking_ = 1;

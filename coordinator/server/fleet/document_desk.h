@@ -8,20 +8,17 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/rpc/response_stream.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. Nothing of a document stays here.
-class DocumentDesk {
+class DocumentDesk : public Desk {
  public:
-  // All are borrowed and outlive it.
-  DocumentDesk(const Registry& registry, Agents& agents, const Clock& clock)
-      : registry_(registry), agents_(agents), clock_(clock) {}
+  DocumentDesk(const Desk& desk, Agents& agents) : Desk(desk), agents_(agents) {}
 
   // Both: `cluster` is known to the registry.
   void ReadConfiguration(const std::string& cluster, const v1::ReadConfigurationRequest& request,
@@ -40,16 +37,14 @@ class DocumentDesk {
     v1::ReadDocument what;
     std::string sha256;
     std::function<void(const std::string& data)> piece;
-    std::function<void(absl::Status)> done;
+    Done done;
   };
   template <typename Response>
   void Read(const std::string& cluster, const std::string& host, const v1::ReadDocument& what,
             const std::shared_ptr<ResponseStream<Response>>& stream);
   void AskForNext(const std::shared_ptr<Reading>& reading);
 
-  const Registry& registry_;
   Agents& agents_;
-  const Clock& clock_;
 };
 
 }  // namespace jettyfleet

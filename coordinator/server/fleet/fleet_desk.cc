@@ -107,18 +107,6 @@ constexpr std::size_t kMostAsking = 8;
 
 }  // namespace
 
-FleetDesk::FleetDesk(CoreLoop& core, Registry& registry, FreshLook& look, const ClusterClaims& claims,
-                     FleetStore& store, const Clock& clock, std::string coordinator_uuid,
-                     std::function<v1::GetCoordinatorHostsResponse()> hosts)
-    : core_(core),
-      registry_(registry),
-      look_(look),
-      claims_(claims),
-      store_(store),
-      clock_(clock),
-      coordinator_uuid_(std::move(coordinator_uuid)),
-      hosts_(std::move(hosts)) {}
-
 absl::Status FleetDesk::Open() {
   absl::StatusOr<std::vector<v1::ClusterDescription>> stored = store_.Descriptions();
   if (!stored.ok()) return stored.status();
@@ -185,8 +173,7 @@ absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
   return absl::OkStatus();
 }
 
-void FleetDesk::Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response,
-                         std::function<void(absl::Status)> done) {
+void FleetDesk::Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response, Done done) {
   std::string cluster;
   if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok()) return done(found);
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) {
@@ -241,8 +228,7 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, v1:
   }
 }
 
-void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response,
-                       std::function<void(absl::Status)> done) {
+void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, Done done) {
   std::string cluster;
   if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok()) return done(found);
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) mutable {
@@ -250,8 +236,7 @@ void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* res
   });
 }
 
-void FleetDesk::FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response,
-                             std::function<void(absl::Status)> done) {
+void FleetDesk::FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response, Done done) {
   const ClusterView& view = *registry_.Find(cluster);
   std::vector<v1::VerifyFinding> findings = JudgeCluster(view, since);
   const auto finish = [response, cluster, done = std::move(done)](std::vector<v1::VerifyFinding> all) {

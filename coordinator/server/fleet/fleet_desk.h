@@ -4,33 +4,37 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. `who` is the caller's identity in words, for records.
-class FleetDesk {
+class FleetDesk : public Desk {
  public:
-  FleetDesk(CoreLoop& core, Registry& registry, FreshLook& look, const ClusterClaims& claims, FleetStore& store,
-            const Clock& clock, std::string coordinator_uuid, std::function<v1::GetCoordinatorHostsResponse()> hosts);
+  FleetDesk(const Desk& desk, FreshLook& look, const ClusterClaims& claims, FleetStore& store,
+            std::string coordinator_uuid, std::function<v1::GetCoordinatorHostsResponse()> hosts)
+      : Desk(desk),
+        look_(look),
+        claims_(claims),
+        store_(store),
+        coordinator_uuid_(std::move(coordinator_uuid)),
+        hosts_(std::move(hosts)) {}
 
   // Reads the stored descriptions; before any agent connects.
   absl::Status Open();
 
   absl::Status GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response);
   // Has the hosts look again first; what could not be read again is shown with its age.
-  void Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response,
-                std::function<void(absl::Status)> done);
+  void Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response, Done done);
   // Has every host look again first.
-  void Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, std::function<void(absl::Status)> done);
+  void Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, Done done);
 
   // Where agents of this cluster refuse this coordinator, which is to take over: makes it newer than what they have
   // obeyed, so that they take its commands when they connect next.
@@ -39,15 +43,11 @@ class FleetDesk {
  private:
   void FinishDiscover(const std::string& cluster, absl::Time since, v1::DiscoverResponse* response) const;
   // Asks through the load balancers on a thread of its own, then answers.
-  void FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response,
-                    std::function<void(absl::Status)> done);
+  void FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response, Done done);
 
-  CoreLoop& core_;
-  Registry& registry_;
   FreshLook& look_;
   const ClusterClaims& claims_;
   FleetStore& store_;
-  const Clock& clock_;
   const std::string coordinator_uuid_;
   const std::function<v1::GetCoordinatorHostsResponse()> hosts_;
   SideThreads asking_{core_};

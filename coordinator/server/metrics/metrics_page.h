@@ -6,28 +6,20 @@
 #include <string>
 #include <utility>
 
-#include "common/clock.h"
 #include "common/tls/deny_list.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/http/http_server.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/metrics/exposition.h"
+#include "coordinator/server/desk.h"
 
 namespace jettyfleet {
 
 // Owned by the Coordinator. Core thread only, but for Answer.
-class MetricsPage {
+class MetricsPage : public Desk {
  public:
-  MetricsPage(CoreLoop& core, const Registry& registry, DenyList& deny_list, NoteStore& notes, const Clock& clock,
-              std::string fleet, std::function<v1::GetCoordinatorHostsResponse()> hosts)
-      : core_(core),
-        registry_(registry),
-        deny_list_(deny_list),
-        notes_(notes),
-        clock_(clock),
-        fleet_(std::move(fleet)),
-        hosts_(std::move(hosts)) {}
+  MetricsPage(const Desk& desk, DenyList& deny_list, NoteStore& notes, std::string fleet,
+              std::function<v1::GetCoordinatorHostsResponse()> hosts)
+      : Desk(desk), deny_list_(deny_list), notes_(notes), fleet_(std::move(fleet)), hosts_(std::move(hosts)) {}
 
   // Reads when the last backup was made.
   absl::Status Open();
@@ -39,11 +31,8 @@ class MetricsPage {
   void OnBackup(absl::Time at);
 
  private:
-  CoreLoop& core_;
-  const Registry& registry_;
   DenyList& deny_list_;
   NoteStore& notes_;
-  const Clock& clock_;
   const std::string fleet_;
   const std::function<v1::GetCoordinatorHostsResponse()> hosts_;
   OperationCounts counts_;

@@ -12,17 +12,14 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/notice/notices.h"
+#include "coordinator/server/desk.h"
 #include "proto/notice.pb.h"
 
 namespace jettyfleet {
 
-// Core thread only; owned by the Coordinator.
-class NoticeDesk {
+class NoticeDesk : public Desk {
  public:
   struct Hands {
     // SendNotice: blocks, and is called on the thread beside the core's.
@@ -34,13 +31,11 @@ class NoticeDesk {
 
   // `aside` is for sending alone: who receives may be slow. `fleet` and `coordinator_uuid` tell notices apart from
   // others'.
-  NoticeDesk(CoreLoop& core, CoreLoop& aside, const Registry& registry, NoteStore& notes, const Clock& clock,
-             std::string fleet, std::string coordinator_uuid, Hands hands)
-      : core_(core),
+  NoticeDesk(const Desk& desk, CoreLoop& aside, NoteStore& notes, std::string fleet, std::string coordinator_uuid,
+             Hands hands)
+      : Desk(desk),
         aside_(aside),
-        registry_(registry),
         notes_(notes),
-        clock_(clock),
         fleet_(std::move(fleet)),
         coordinator_uuid_(std::move(coordinator_uuid)),
         hands_(std::move(hands)) {}
@@ -77,11 +72,8 @@ class NoticeDesk {
   void ForgetBeginning(const v1::Notice& end);
   v1::Notice Complete(v1::Notice notice, const std::string& number) const;
 
-  CoreLoop& core_;
   CoreLoop& aside_;
-  const Registry& registry_;
   NoteStore& notes_;
-  const Clock& clock_;
   const std::string fleet_;
   const std::string coordinator_uuid_;
   const Hands hands_;

@@ -6,29 +6,24 @@
 #include <map>
 #include <string>
 
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/recover/recover_watch.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/change/change_desk.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/event/event_log.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. What it tells is journaled before it leaves, as the acts of operations
 // are.
-class RecoverDesk {
+class RecoverDesk : public Desk {
  public:
-  // All are borrowed and outlive it.
-  RecoverDesk(CoreLoop& core, Registry& registry, Agents& agents, ChangeDesk& changes, const Clock& clock,
-              const ClusterClaims& claims, EventLog& events)
-      : steps_(core, std::bind_front(&RecoverDesk::Step, this)),
-        registry_(registry),
+  RecoverDesk(const Desk& desk, Agents& agents, ChangeDesk& changes, const ClusterClaims& claims, EventLog& events)
+      : Desk(desk),
+        steps_(core_, std::bind_front(&RecoverDesk::Step, this)),
         agents_(agents),
         changes_(changes),
-        clock_(clock),
         claims_(claims),
         events_(events) {}
 
@@ -45,10 +40,8 @@ class RecoverDesk {
   void Tell(const ClusterView& view, const RecoverWatch::Failure& failure, absl::Time now);
 
   PostOnce steps_;
-  Registry& registry_;
   Agents& agents_;
   ChangeDesk& changes_;
-  const Clock& clock_;
   const ClusterClaims& claims_;
   EventLog& events_;
   std::map<std::string, Watched> clusters_;

@@ -9,12 +9,10 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/event/event_log.h"
 
 namespace jettyfleet {
@@ -28,23 +26,14 @@ struct CatchUpPauses {
 
 // Core thread only; owned by the Coordinator. It begins an operation for each such node and leaves the rest to that;
 // one that did not help is begun again after a while.
-class CatchUpDesk {
+class CatchUpDesk : public Desk {
  public:
   // Begins the operation; `done` says whether it has begun, and why not.
-  using BeginOne =
-      std::function<void(const std::string& cluster, const HeldBackNode& node, std::function<void(absl::Status)> done)>;
+  using BeginOne = std::function<void(const std::string& cluster, const HeldBackNode& node, Done done)>;
 
-  // What is borrowed outlives it.
-  CatchUpDesk(CoreLoop& core, Registry& registry, Agents& agents, const ClusterClaims& claims, EventLog& events,
-              const Clock& clock, BeginOne begin, CatchUpPauses pauses = {})
-      : core_(core),
-        registry_(registry),
-        agents_(agents),
-        claims_(claims),
-        events_(events),
-        clock_(clock),
-        begin_(std::move(begin)),
-        pauses_(pauses) {}
+  CatchUpDesk(const Desk& desk, Agents& agents, const ClusterClaims& claims, EventLog& events, BeginOne begin,
+              CatchUpPauses pauses = {})
+      : Desk(desk), agents_(agents), claims_(claims), events_(events), begin_(std::move(begin)), pauses_(pauses) {}
 
   // The cluster's view has changed. Decides nothing before it returns.
   void OnChanged(const std::string& cluster) { steps_.Post(cluster, pauses_.look); }
@@ -53,12 +42,9 @@ class CatchUpDesk {
   void Step(const std::string& cluster);
   void Begin(const std::string& cluster, const HeldBackNode& node);
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
   const ClusterClaims& claims_;
   EventLog& events_;
-  const Clock& clock_;
   const BeginOne begin_;
   const CatchUpPauses pauses_;
   PostOnce steps_{core_, std::bind_front(&CatchUpDesk::Step, this)};

@@ -9,23 +9,19 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "proto/action.pb.h"
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. Takes no lock and writes no journal: agents only look.
-class DryRunDesk {
+class DryRunDesk : public Desk {
  public:
-  using Done = std::function<void(absl::Status)>;
-
-  // All are borrowed and outlive it.
-  DryRunDesk(Registry& registry, Agents& agents, const ClusterClaims& claims, const Clock& clock)
-      : registry_(registry), agents_(agents), claims_(claims), clock_(clock) {}
+  DryRunDesk(const Desk& desk, Agents& agents, const ClusterClaims& claims)
+      : Desk(desk), agents_(agents), claims_(claims) {}
 
   // `spec` names a known cluster. `done` is called once on the core, after 10 s at the latest for each node;
   // `response` lives until then. A node that Pacemaker's word was not had of is in it, with the reason.
@@ -49,10 +45,8 @@ class DryRunDesk {
   bool Ask(uint64_t number, Run* run);
   void Take(Run* run, const v1::ActionResult& result);
 
-  Registry& registry_;
   Agents& agents_;
   const ClusterClaims& claims_;
-  const Clock& clock_;
   uint64_t next_ = 1;
   std::map<uint64_t, Run> runs_;
 };

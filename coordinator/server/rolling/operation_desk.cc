@@ -136,14 +136,12 @@ struct OperationDesk::Running final : Dispatcher {
   std::string told;
 };
 
-OperationDesk::OperationDesk(CoreLoop& core, Registry& registry, AgentDesk& agents, Journal& journal,
-                             HistoryStore& history, const Clock& clock, ClusterClaims& claims, ProbeFactory make_probe)
-    : core_(core),
-      registry_(registry),
+OperationDesk::OperationDesk(const Desk& desk, AgentDesk& agents, Journal& journal, HistoryStore& history,
+                             ClusterClaims& claims, ProbeFactory make_probe)
+    : Desk(desk),
       agents_(agents),
       journal_(journal),
       history_(history),
-      clock_(clock),
       claims_(claims),
       make_probe_(std::move(make_probe)) {}
 

@@ -10,23 +10,20 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/rolling/operation.h"
 #include "coordinator/rpc/response_stream.h"
 #include "coordinator/server/agent/agent_desk.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/rolling/operation_runner.h"
 #include "proto/fleet.pb.h"
 
 namespace jettyfleet {
 
-// Core thread only; owned by the Coordinator.
-class OperationDesk {
+class OperationDesk : public Desk {
  public:
   using ProbeFactory = std::function<std::unique_ptr<TrafficProbe>()>;
   using WatchStream = ResponseStream<v1::WatchOperationResponse>;
@@ -34,8 +31,8 @@ class OperationDesk {
   // Told of every operation that has begun, was taken up or has ended; of the latter when the next may begin.
   using Follower = std::function<void(const Operation& operation)>;
 
-  OperationDesk(CoreLoop& core, Registry& registry, AgentDesk& agents, Journal& journal, HistoryStore& history,
-                const Clock& clock, ClusterClaims& claims, ProbeFactory make_probe);
+  OperationDesk(const Desk& desk, AgentDesk& agents, Journal& journal, HistoryStore& history, ClusterClaims& claims,
+                ProbeFactory make_probe);
   ~OperationDesk();
 
   // Before anything else.
@@ -97,12 +94,9 @@ class OperationDesk {
   // nullptr: it does not run.
   Running* FindRunning(const std::string& operation_id) const;
 
-  CoreLoop& core_;
-  Registry& registry_;
   AgentDesk& agents_;
   Journal& journal_;
   HistoryStore& history_;
-  const Clock& clock_;
   ClusterClaims& claims_;
   const ProbeFactory make_probe_;
   Follower follower_ = [](const Operation&) {};

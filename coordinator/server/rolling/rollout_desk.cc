@@ -280,8 +280,7 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
   return operations_.Start(*std::move(spec), operation_id);
 }
 
-void RolloutDesk::CatchUp(const std::string& cluster, const HeldBackNode& node,
-                          std::function<void(absl::Status)> done) {
+void RolloutDesk::CatchUp(const std::string& cluster, const HeldBackNode& node, Done done) {
   v1::DrillSpec spec = CatchUpSpec(node);
   spec.set_cluster(cluster);
   spec.set_who("jettyfleet");

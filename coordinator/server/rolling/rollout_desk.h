@@ -8,13 +8,11 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/rolling/operation.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/archive/archive_desk.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/rolling/operation_desk.h"
 #include "proto/fleet.pb.h"
 
@@ -22,19 +20,10 @@ namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. Names and contents of archives are asked for on the archive thread. The
 // operations themselves are the OperationDesk's.
-class RolloutDesk {
+class RolloutDesk : public Desk {
  public:
-  using Done = std::function<void(absl::Status)>;
-
-  // All borrowed; they outlive it.
-  RolloutDesk(CoreLoop& core, Registry& registry, Agents& agents, OperationDesk& operations, ArchiveDesk& archives,
-              const Clock& clock)
-      : core_(core),
-        registry_(registry),
-        agents_(agents),
-        operations_(operations),
-        archives_(archives),
-        clock_(clock) {}
+  RolloutDesk(const Desk& desk, Agents& agents, OperationDesk& operations, ArchiveDesk& archives)
+      : Desk(desk), agents_(agents), operations_(operations), archives_(archives) {}
 
   using Resolved = std::function<void(absl::Status, v1::DrillSpec)>;
   // Fills in digest and size; with a `holder`, they are kept under that name. `resolved` is called on the core.
@@ -56,7 +45,7 @@ class RolloutDesk {
   absl::Status Rollback(const v1::RollbackRolloutRequest& request, const std::string& who, std::string* operation_id);
 
   // Begins the operation that brings a node up to date; `done` is called once on the core, when it has begun or not.
-  void CatchUp(const std::string& cluster, const HeldBackNode& node, std::function<void(absl::Status)> done);
+  void CatchUp(const std::string& cluster, const HeldBackNode& node, Done done);
 
   // Begins rollbacks that were due when the coordinator died. After the operations were taken up.
   absl::Status Resume();
@@ -80,12 +69,9 @@ class RolloutDesk {
   // Where no version probe tells: the version of what the CIB says that the node has, if that archive is still kept.
   void NameReleases(const ClusterView& view, v1::PlanRolloutResponse* response, std::function<void()> then);
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
   OperationDesk& operations_;
   ArchiveDesk& archives_;
-  const Clock& clock_;
 };
 
 }  // namespace jettyfleet

@@ -9,13 +9,11 @@
 #include <utility>
 
 #include "absl/time/time.h"
-#include "common/clock.h"
 #include "coordinator/claim/cluster_claims.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/event/event_log.h"
 
 namespace jettyfleet {
@@ -24,19 +22,11 @@ namespace jettyfleet {
 // operation ran, as many pcs commands do, brings back its lock, which keeps the next one out, and its rules, which keep
 // instances off their nodes. What the journal does not know to have ended is nobody's business here: another
 // coordinator's, or under way.
-class StrayDesk {
+class StrayDesk : public Desk {
  public:
-  // All are borrowed and outlive it.
-  StrayDesk(CoreLoop& core, Registry& registry, Agents& agents, Journal& journal, NoteStore& notes,
-            const ClusterClaims& claims, EventLog& events, const Clock& clock)
-      : core_(core),
-        registry_(registry),
-        agents_(agents),
-        journal_(journal),
-        notes_(notes),
-        claims_(claims),
-        events_(events),
-        clock_(clock) {}
+  StrayDesk(const Desk& desk, Agents& agents, Journal& journal, NoteStore& notes, const ClusterClaims& claims,
+            EventLog& events)
+      : Desk(desk), agents_(agents), journal_(journal), notes_(notes), claims_(claims), events_(events) {}
 
   // Called with a node's last word when it has been given back.
   using Follower = std::function<void(const std::string& cluster, const std::string& node, const v1::MaintenanceFact&)>;
@@ -73,14 +63,11 @@ class StrayDesk {
   // InfiniteFuture: it has not, or is none of this coordinator's.
   absl::Time EndOf(const std::string& operation) const;
 
-  CoreLoop& core_;
-  Registry& registry_;
   Agents& agents_;
   Journal& journal_;
   NoteStore& notes_;
   const ClusterClaims& claims_;
   EventLog& events_;
-  const Clock& clock_;
   Follower follower_ = [](const std::string&, const std::string&, const v1::MaintenanceFact&) {};
   PostOnce steps_{core_, std::bind_front(&StrayDesk::Step, this)};
   PostOnce later_{core_, std::bind_front(&StrayDesk::OnChanged, this)};  // after a while, changed or not

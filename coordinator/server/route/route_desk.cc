@@ -35,8 +35,7 @@ absl::StatusOr<absl::Duration> ReadDuration(bool given, const google::protobuf::
 
 }  // namespace
 
-void RouteDesk::Show(const std::string& cluster, v1::RouteShowResponse* response,
-                     std::function<void(absl::Status)> done) {
+void RouteDesk::Show(const std::string& cluster, v1::RouteShowResponse* response, Done done) {
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) {
     *response = ShowRoute(*registry_.Find(cluster), since, clock_.WallNow());
     done(absl::OkStatus());

@@ -8,12 +8,11 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
 #include "coordinator/change/change.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/rpc/response_stream.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/change/change_desk.h"
+#include "coordinator/server/desk.h"
 #include "proto/route.pb.h"
 
 namespace jettyfleet {
@@ -21,7 +20,7 @@ namespace jettyfleet {
 // Core thread only; owned by the Coordinator. A change goes on when nobody watches it any more. One that its
 // coordinator's death has ended is not taken up again: all that it can have left is on leases, and each change begins
 // with a look.
-class RouteDesk {
+class RouteDesk : public Desk {
  public:
   using ProgressStream = ResponseStream<v1::RouteProgress>;
 
@@ -33,12 +32,10 @@ class RouteDesk {
     std::shared_ptr<ProgressStream> stream;
   };
 
-  // All are borrowed and outlive it.
-  RouteDesk(ChangeDesk& changes, Registry& registry, FreshLook& look, const Clock& clock)
-      : changes_(changes), registry_(registry), look_(look), clock_(clock) {}
+  RouteDesk(const Desk& desk, ChangeDesk& changes, FreshLook& look) : Desk(desk), changes_(changes), look_(look) {}
 
   // `cluster` is known. Has every host look again first.
-  void Show(const std::string& cluster, v1::RouteShowResponse* response, std::function<void(absl::Status)> done);
+  void Show(const std::string& cluster, v1::RouteShowResponse* response, Done done);
 
   // Refused (FAILED_PRECONDITION) while another operation holds the cluster.
   void Apply(const v1::RouteApplyRequest& request, const Caller& caller);
@@ -51,9 +48,7 @@ class RouteDesk {
              std::unique_ptr<ChangeRun> run);
 
   ChangeDesk& changes_;
-  Registry& registry_;
   FreshLook& look_;
-  const Clock& clock_;
 };
 
 }  // namespace jettyfleet

@@ -11,19 +11,17 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/rolling/operation_news.h"
 #include "coordinator/schedule/calendar_event.h"
 #include "coordinator/schedule/scheduler.h"
+#include "coordinator/server/desk.h"
 #include "proto/schedule.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. Clusters named in requests are known to the registry.
-class ScheduleDesk {
+class ScheduleDesk : public Desk {
  public:
   struct Hands {
     // AskCalendar: blocks, and is called on the thread beside the core's.
@@ -39,15 +37,8 @@ class ScheduleDesk {
   using Judged = std::function<void(const std::string& path, const std::string& problem)>;
 
   // `aside` runs what blocks. `most_at_once`: clusters of the fleet that schedules drill at the same time.
-  ScheduleDesk(CoreLoop& core, CoreLoop& aside, Registry& registry, NoteStore& notes, const Clock& clock,
-               int most_at_once, Hands hands)
-      : core_(core),
-        aside_(aside),
-        registry_(registry),
-        notes_(notes),
-        clock_(clock),
-        most_at_once_(most_at_once),
-        hands_(std::move(hands)) {}
+  ScheduleDesk(const Desk& desk, CoreLoop& aside, NoteStore& notes, int most_at_once, Hands hands)
+      : Desk(desk), aside_(aside), notes_(notes), most_at_once_(most_at_once), hands_(std::move(hands)) {}
 
   // Reads what is remembered. After the descriptions, before any operation is taken up again. `past` tells of earlier
   // drills, oldest first, to a coordinator that remembers none.
@@ -99,11 +90,8 @@ class ScheduleDesk {
   // In the cluster's view, for whoever asks.
   void ShowPasses(const std::string& name, const Cluster& cluster);
 
-  CoreLoop& core_;
   CoreLoop& aside_;
-  Registry& registry_;
   NoteStore& notes_;
-  const Clock& clock_;
   const int most_at_once_;
   const Hands hands_;
   std::map<std::string, Cluster> clusters_;

@@ -11,11 +11,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/rolling/operation_news.h"
+#include "coordinator/server/desk.h"
 #include "coordinator/server/wave/wave_store.h"
 #include "coordinator/wave/fleet_run.h"
 #include "proto/fleet.pb.h"
@@ -23,10 +21,8 @@
 
 namespace jettyfleet {
 
-// Core thread only; owned by the Coordinator.
-class WaveDesk {
+class WaveDesk : public Desk {
  public:
-  using Done = std::function<void(absl::Status)>;
   struct Hands {
     // Fills in which content a rollout's archive is, and keeps that for `holder`.
     std::function<void(v1::DrillSpec spec, const std::string& holder,
@@ -51,8 +47,7 @@ class WaveDesk {
     std::function<void(const v1::FleetOperation& operation)> tell;
   };
 
-  WaveDesk(CoreLoop& core, Registry& registry, NoteStore& notes, const Clock& clock, Hands hands)
-      : core_(core), registry_(registry), store_(notes), clock_(clock), hands_(std::move(hands)) {}
+  WaveDesk(const Desk& desk, NoteStore& notes, Hands hands) : Desk(desk), store_(notes), hands_(std::move(hands)) {}
 
   // Takes up what had begun and not ended, once the clusters' own operations have been.
   absl::Status Resume();
@@ -90,10 +85,7 @@ class WaveDesk {
   // NOT_FOUND, FAILED_PRECONDITION: why it cannot be told anything.
   absl::Status FindRunning(const std::string& id, FleetRun** run);
 
-  CoreLoop& core_;
-  Registry& registry_;
   WaveStore store_;
-  const Clock& clock_;
   const Hands hands_;
   std::map<std::string, FleetRun> running_;  // by id
 };

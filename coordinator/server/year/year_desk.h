@@ -10,32 +10,23 @@
 #include <vector>
 
 #include "absl/status/status.h"
-#include "common/clock.h"
-#include "coordinator/core/core_loop.h"
-#include "coordinator/fleet/registry.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/rpc/response_stream.h"
+#include "coordinator/server/desk.h"
 #include "proto/operation.pb.h"
 #include "proto/year.pb.h"
 
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. The summaries are notes, by the month and second of their end.
-class YearDesk {
+class YearDesk : public Desk {
  public:
   // The report of an ended operation; an error where its records are gone.
   using Find = std::function<absl::Status(const std::string& id, v1::OperationReport* report)>;
   using Stream = ResponseStream<v1::ReadYearResponse>;
 
-  YearDesk(CoreLoop& core, const Registry& registry, HistoryStore& history, NoteStore& notes, const Clock& clock,
-           std::string fleet, Find find)
-      : core_(core),
-        registry_(registry),
-        history_(history),
-        notes_(notes),
-        clock_(clock),
-        fleet_(std::move(fleet)),
-        find_(std::move(find)) {}
+  YearDesk(const Desk& desk, HistoryStore& history, NoteStore& notes, std::string fleet, Find find)
+      : Desk(desk), history_(history), notes_(notes), fleet_(std::move(fleet)), find_(std::move(find)) {}
 
   // Summarises what ended before there were summaries, or while none could be stored; a few at a time. Again each day.
   void Start();
@@ -60,11 +51,8 @@ class YearDesk {
   // Since when there are summaries; the future where there are none.
   absl::StatusOr<absl::Time> Since() const;
 
-  CoreLoop& core_;
-  const Registry& registry_;
   HistoryStore& history_;
   NoteStore& notes_;
-  const Clock& clock_;
   const std::string fleet_;
   const Find find_;
 };

@@ -25,7 +25,7 @@ class NoticeDeskTest : public testing::Test {
 
   std::unique_ptr<NoticeDesk> Open() {
     auto desk = std::make_unique<NoticeDesk>(
-        core_, aside_, registry_, notes_, clock_, "lab", "uuid-1",
+        Desk{core_, registry_, clock_}, aside_, notes_, "lab", "uuid-1",
         NoticeDesk::Hands{.send = [this](const v1::Notice& notice) -> absl::StatusOr<v1::NoticeAnswer> {
                             sent_.push_back(notice);
                             if (away_) return absl::UnavailableError("away");

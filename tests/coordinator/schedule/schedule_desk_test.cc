@@ -67,11 +67,9 @@ class ScheduleDeskTest : public testing::Test {
   std::atomic<int> asked_ = 0;
   std::atomic<bool> ends_ = false;  // the calendar knows no later time
   ScheduleDesk desk_{
-      core_,
+      {core_, registry_, clock_},
       aside_,
-      registry_,
       notes_,
-      clock_,
       1,
       {.calendar = [this](const std::string& opens, absl::Time after) -> absl::StatusOr<std::vector<OpeningTime>> {
          ++asked_;
@@ -105,7 +103,7 @@ TEST_F(ScheduleDeskTest, ListsWhatTheCalendarSaysAndKeepsAPauseOverARestart) {
     EXPECT_THAT(desk_.Pause(pause, "operator ada").message(), HasSubstr("no schedule weekly; described: daily"));
   });
   EXPECT_THAT(events_, testing::ElementsAre(": all schedules are paused by operator ada: audit"));
-  ScheduleDesk next(core_, aside_, registry_, notes_, clock_, 1,
+  ScheduleDesk next({core_, registry_, clock_}, aside_, notes_, 1,
                     {.holder = [](const std::string&) { return std::string(); }});
   ASSERT_TRUE(next.Open([] { return std::vector<OperationNews>(); }).ok());
   v1::ListSchedulesResponse list;

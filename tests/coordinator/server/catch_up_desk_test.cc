@@ -72,12 +72,10 @@ class CatchUpDeskTest : public testing::Test {
   MemoryJournal journal_;
   ClusterClaims claims_{journal_, SystemClock()};
   EventLog events_{core_, journal_, SystemClock()};
-  CatchUpDesk desk_{core_,
-                    registry_,
+  CatchUpDesk desk_{{core_, registry_, SystemClock()},
                     agents_,
                     claims_,
                     events_,
-                    SystemClock(),
                     [this](const std::string&, const HeldBackNode& node, std::function<void(absl::Status)> done) {
                       began_.push_back(node.node + " " + node.target);
                       done(begun_);

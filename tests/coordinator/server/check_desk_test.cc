@@ -38,7 +38,7 @@ class CheckDeskTest : public testing::Test {
   CheckDeskTest()
       : core_(SystemClock()),
         registry_("uuid", 5, ""),
-        desk_(core_, registry_, agents_, SystemClock(),
+        desk_({core_, registry_, SystemClock()}, agents_,
               {.traffic = [this](const std::vector<ReachQuestion>& questions,
                                  const std::atomic<bool>&) { return Traffic(questions); },
                .judge = [this](const CheckInput& input) { return Judge(input); },

@@ -71,7 +71,7 @@ class DryRunDeskTest : public testing::Test {
   std::vector<std::string> asked_;
   MemoryJournal journal_;
   ClusterClaims claims_{journal_, SystemClock()};
-  DryRunDesk desk_{registry_, agents_, claims_, SystemClock()};
+  DryRunDesk desk_{{core_, registry_, SystemClock()}, agents_, claims_};
   v1::DryRunDrillResponse response_;
   std::thread thread_;
 };

@@ -19,7 +19,7 @@ class MetricsPageTest : public testing::Test {
  protected:
   HttpAnswer Ask(std::optional<HttpPeer> peer, const std::string& target = "/metrics") {
     CoreLoop core(clock_);
-    MetricsPage page(core, registry_, deny_list_, notes_, clock_, "lab",
+    MetricsPage page({core, registry_, clock_}, deny_list_, notes_, "lab",
                      [] { return v1::GetCoordinatorHostsResponse(); });
     HttpRequest request;
     request.target = target;

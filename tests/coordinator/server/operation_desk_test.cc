@@ -46,9 +46,9 @@ class OperationDeskTest : public testing::Test {
   MemoryJournal journal_;
   MemoryHistoryStore history_;
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, "uuid-1"};
+  AgentDesk agents_{{core_, registry_, clock_}, events_, "uuid-1"};
   ClusterClaims claims_{journal_, clock_};
-  OperationDesk desk_{core_, registry_, agents_, journal_, history_, clock_, claims_, nullptr};
+  OperationDesk desk_{{core_, registry_, clock_}, agents_, journal_, history_, claims_, nullptr};
   v1::OperationReport report_;
 };
 

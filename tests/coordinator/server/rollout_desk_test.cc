@@ -112,11 +112,11 @@ class RolloutDeskTest : public testing::Test {
   Registry registry_{"uuid-1", 7, "elsewhere"};
   MemoryJournal journal_;
   EventLog events_{core_, journal_, clock_};
-  AgentDesk agents_{core_, registry_, events_, clock_, "uuid-1"};
+  AgentDesk agents_{{core_, registry_, clock_}, events_, "uuid-1"};
   MemoryHistoryStore history_;
   ClusterClaims claims_{journal_, clock_};
-  OperationDesk operations_{core_, registry_, agents_, journal_, history_, clock_, claims_, nullptr};
-  RolloutDesk rollouts_{core_, registry_, agents_, operations_, store_.desk(), clock_};
+  OperationDesk operations_{{core_, registry_, clock_}, agents_, journal_, history_, claims_, nullptr};
+  RolloutDesk rollouts_{{core_, registry_, clock_}, agents_, operations_, store_.desk()};
   std::thread thread_;
   v1::PlanRolloutResponse plan_;
   v1::StartRolloutResponse started_;

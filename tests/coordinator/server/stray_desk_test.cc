@@ -104,7 +104,7 @@ class StrayDeskTest : public testing::Test {
   ClusterClaims claims_{journal_, SystemClock()};
   ClusterClaims::Claim running_;
   EventLog events_{core_, journal_, SystemClock()};
-  StrayDesk desk_{core_, registry_, agents_, journal_, notes_, claims_, events_, SystemClock()};
+  StrayDesk desk_{{core_, registry_, SystemClock()}, agents_, journal_, notes_, claims_, events_};
   std::thread thread_;
 };
 
@@ -137,7 +137,7 @@ TEST_F(StrayDeskTest, ANodeThatIsOutByHandIsRememberedUntilItIsBack) {
   };
   Change(in_phase(v1::MaintenanceFact::PHASE_TASK));
   Registry later("uuid-1", 8, "elsewhere");
-  StrayDesk heir(core_, later, agents_, journal_, notes_, claims_, events_, SystemClock());
+  StrayDesk heir({core_, later, SystemClock()}, agents_, journal_, notes_, claims_, events_);
   ASSERT_TRUE(heir.Open().ok());
   ASSERT_NE(later.Find("c"), nullptr);
   EXPECT_EQ(later.Find("c")->nodes.at("node-03").report.maintenance().out_by(), "jane");

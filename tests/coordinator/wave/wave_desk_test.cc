@@ -73,7 +73,7 @@ class WaveDeskTest : public testing::Test {
 
   std::unique_ptr<WaveDesk> Make() {
     return std::make_unique<WaveDesk>(
-        core_, registry_, notes_, clock_,
+        Desk{core_, registry_, clock_}, notes_,
         WaveDesk::Hands{
             .resolve = [](v1::DrillSpec spec, const std::string&,
                           const auto& resolved) { resolved(absl::OkStatus(), std::move(spec)); },

@@ -64,7 +64,7 @@ class RecordedYear::Service final : public v1::YearService::CallbackService {
 
 RecordedYear::RecordedYear(int clusters) {
   clock_.now = absl::FromCivil(kFirst, absl::UTCTimeZone());
-  desk_ = std::make_unique<YearDesk>(core_, registry_, history_, notes_, clock_, "lab",
+  desk_ = std::make_unique<YearDesk>(Desk{core_, registry_, clock_}, history_, notes_, "lab",
                                      [this](const std::string&, v1::OperationReport* report) {
                                        *report = newest_;
                                        return absl::OkStatus();

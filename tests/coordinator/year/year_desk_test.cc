@@ -94,7 +94,7 @@ TEST(YearDeskLaterTest, WhoConsentedToFencingStaysWhateverIsDescribedLater) {
   drill.mutable_spec()->set_schedule("weekly");
   drill.mutable_spec()->set_allow_fencing(true);
   *drill.mutable_ended_at() = ToProto(clock.WallNow());
-  YearDesk desk(core, registry, history, notes, clock, "lab",
+  YearDesk desk({core, registry, clock}, history, notes, "lab",
                 [&drill](const std::string&, v1::OperationReport* report) {
                   *report = drill;
                   return absl::OkStatus();
