@@ -1,44 +1,20 @@
 #include "coordinator/server/backup/backup_desk.h"
 
 #include <fcntl.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include <cerrno>
 #include <cstring>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/archive/archive_content.h"
 #include "common/log.h"
 #include "common/proto_time.h"
-#include "common/sha256.h"
 #include "coordinator/backup/snapshot_copy.h"
 
 namespace jettyfleet {
 namespace {
-
-
-absl::Status BackupError(const std::string& path, const char* what) {
-  return absl::UnavailableError(absl::StrCat("backup ", path, ": ", what, ": ", std::strerror(errno)));
-}
-
-// All of what `fd` has from its beginning on.
-absl::Status Digest(int fd, const std::string& path, v1::BackupSummary* summary) {
-  Sha256 sha256;
-  std::vector<char> piece(kPieceBytes);
-  uint64_t size = 0;
-  for (;;) {
-    const ssize_t got = pread(fd, piece.data(), piece.size(), static_cast<off_t>(size));
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return BackupError(path, "cannot be read");
-    if (got == 0) break;
-    sha256.Add(piece.data(), static_cast<std::size_t>(got));
-    size += static_cast<uint64_t>(got);
-  }
-  summary->set_size_bytes(size);
-  summary->set_sha256(sha256.Finish());
-  return absl::OkStatus();
-}
 
 // Reads it twice: once as a database, once as bytes.
 absl::StatusOr<std::shared_ptr<BackupFile>> OpenChecked(const std::string& path, absl::Time at) {
@@ -49,8 +25,14 @@ absl::StatusOr<std::shared_ptr<BackupFile>> OpenChecked(const std::string& path,
   file->summary.set_last_sequence(static_cast<uint64_t>(facts->last_sequence));
   file->summary.set_format(static_cast<uint32_t>(facts->format));
   file->fd = UniqueFd(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
-  if (file->fd.get() < 0) return BackupError(path, "cannot be opened");
-  if (absl::Status digested = Digest(file->fd.get(), path, &file->summary); !digested.ok()) return digested;
+  struct stat about;
+  if (!file->fd.ok() || fstat(file->fd.get(), &about) < 0) {
+    return absl::UnavailableError(absl::StrCat("backup ", path, ": cannot be opened: ", std::strerror(errno)));
+  }
+  file->summary.set_size_bytes(static_cast<uint64_t>(about.st_size));
+  absl::StatusOr<Sha256> digest = HashDescriptor(file->fd.get(), path, file->summary.size_bytes());
+  if (!digest.ok()) return digest.status();
+  file->summary.set_sha256(digest->Finish());
   return file;
 }
 
