@@ -1,5 +1,8 @@
 #include "coordinator/journal/records.h"
 
+#include <map>
+#include <utility>
+
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -73,6 +76,31 @@ v1::JournalRecord RouteEndedRecord(const RecordHead& head, const absl::Status& s
   record.mutable_route_ended()->set_succeeded(status.ok());
   record.mutable_route_ended()->set_reason(std::string(status.message()));
   return record;
+}
+
+absl::StatusOr<std::vector<std::vector<v1::JournalRecord>>> UnfinishedOperations(const Journal& journal,
+                                                                                 v1::JournalRecord::KindCase began) {
+  std::map<std::string, std::vector<v1::JournalRecord>> unfinished;
+  const absl::Status status = journal.ReadUnended([&unfinished, began](const v1::JournalRecord& record) {
+    if (record.operation_id().empty()) return true;
+    if (record.has_operation_began() || record.has_apply_began()) {
+      // One at a time: what began before it on that cluster has ended, though the journal may have had no room for
+      // that.
+      std::erase_if(unfinished, [&record](const auto& entry) { return entry.second[0].cluster() == record.cluster(); });
+    }
+    if (record.kind_case() == began) {
+      unfinished[record.operation_id()].push_back(record);
+    } else if (record.has_operation_ended() || record.has_apply_ended()) {
+      unfinished.erase(record.operation_id());
+    } else if (const auto found = unfinished.find(record.operation_id()); found != unfinished.end()) {
+      found->second.push_back(record);
+    }
+    return true;
+  });
+  if (!status.ok()) return status;
+  std::vector<std::vector<v1::JournalRecord>> operations;
+  for (auto& [id, records] : unfinished) operations.push_back(std::move(records));
+  return operations;
 }
 
 }  // namespace jettyfleet

@@ -1,12 +1,13 @@
-// The records that desks write; those of decisions come from hold/reach.h. Pure.
+// The records that desks write and take up again; those of decisions come from hold/reach.h. Pure.
 #ifndef JETTYFLEET_COORDINATOR_JOURNAL_RECORDS_H_
 #define JETTYFLEET_COORDINATOR_JOURNAL_RECORDS_H_
 
 #include <string>
 #include <vector>
 
-#include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "coordinator/journal/journal.h"
 #include "proto/journal.pb.h"
 
 namespace jettyfleet {
@@ -31,6 +32,11 @@ v1::JournalRecord ApplyEndedRecord(const RecordHead& head, const absl::Status& s
 v1::JournalRecord RouteBeganRecord(const RecordHead& head, const std::string& what,
                                    const std::vector<std::string>& nodes);
 v1::JournalRecord RouteEndedRecord(const RecordHead& head, const absl::Status& status);
+
+// The records of every drill and rollout, or else of every apply, that has begun and not ended, by operation id. A
+// coordinator reads them at its start.
+absl::StatusOr<std::vector<std::vector<v1::JournalRecord>>> UnfinishedOperations(
+    const Journal& journal, v1::JournalRecord::KindCase began = v1::JournalRecord::kOperationBegan);
 
 }  // namespace jettyfleet
 

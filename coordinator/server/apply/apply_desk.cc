@@ -53,35 +53,19 @@ void AddSteps(const std::vector<PlanStep>& steps, const v1::ActionResult& result
 }  // namespace
 
 absl::Status ApplyDesk::Resume() {
-  struct Open {
-    ActBook book;
-    ApplyOrder order;
-    std::string aborted_by;
-  };
-  std::map<std::string, Open> open;  // by cluster
-  const absl::Status read = journal_.ReadUnended([&open](const v1::JournalRecord& record) {
-    // One at a time: what began before it has ended, though the journal may have had no room for that.
-    if (record.has_apply_began() || record.has_operation_began()) open.erase(record.cluster());
-    if (record.has_apply_began()) {
-      const v1::ApplyBegan& began = record.apply_began();
-      open[record.cluster()] = {{record.operation_id(), record.cluster(), record.who(), record.why()},
-                                {began.description(), began.allow_disruption()},
-                                ""};
+  const auto unfinished = UnfinishedOperations(journal_, v1::JournalRecord::kApplyBegan);
+  if (!unfinished.ok()) return unfinished.status();
+  for (const std::vector<v1::JournalRecord>& records : *unfinished) {
+    const v1::JournalRecord& first = records.front();
+    LogInfo(absl::StrCat("apply ", first.operation_id(), " on ", first.cluster(), " resumes"));
+    registry_.Expect(first.cluster());
+    const v1::ApplyBegan& began = first.apply_began();
+    auto run = std::make_unique<ApplyRun>(ApplyOrder{began.description(), began.allow_disruption()});
+    for (const v1::JournalRecord& record : records) {
+      if (record.has_stop_requested()) run->Abort(record.stop_requested().reason());
     }
-    const auto found = open.find(record.cluster());
-    if (found == open.end() || found->second.book.id != record.operation_id()) return true;
-    if (record.has_stop_requested()) found->second.aborted_by = record.stop_requested().reason();
-    if (record.has_apply_ended()) open.erase(found);
-    return true;
-  });
-  if (!read.ok()) return read;
-  for (const auto& [cluster, apply] : open) {
-    LogInfo(absl::StrCat("apply ", apply.book.id, " on ", cluster, " resumes"));
-    registry_.Expect(cluster);
-    auto run = std::make_unique<ApplyRun>(apply.order);
-    if (!apply.aborted_by.empty()) run->Abort(apply.aborted_by);
     ChangeDesk::Order order;
-    order.book = apply.book;
+    order.book = {first.operation_id(), first.cluster(), first.who(), first.why()};
     if (const absl::Status begun = Begin(std::move(order), std::move(run), nullptr); !begun.ok()) return begun;
   }
   return absl::OkStatus();

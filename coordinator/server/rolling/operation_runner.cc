@@ -1,7 +1,6 @@
 #include "coordinator/server/rolling/operation_runner.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -178,30 +177,6 @@ absl::Status OperationRunner::StopForJournal(const ClusterView& view, const absl
   const std::string reason =
       absl::StrCat("the journal cannot be written (", std::string(failure.message()), "); free space on its disk");
   return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::StopRequested::CAUSE_ACTION_FAILED, reason));
-}
-
-absl::StatusOr<std::vector<std::vector<v1::JournalRecord>>> UnfinishedOperations(const Journal& journal) {
-  std::map<std::string, std::vector<v1::JournalRecord>> unfinished;
-  const absl::Status status = journal.ReadUnended([&unfinished](const v1::JournalRecord& record) {
-    if (record.operation_id().empty()) return true;
-    if (record.has_operation_began() || record.has_apply_began()) {
-      // One at a time: what began before it on that cluster has ended, though the journal may have had no room for
-      // that.
-      std::erase_if(unfinished, [&record](const auto& entry) { return entry.second[0].cluster() == record.cluster(); });
-    }
-    if (record.has_operation_began()) {
-      unfinished[record.operation_id()].push_back(record);
-    } else if (record.has_operation_ended()) {
-      unfinished.erase(record.operation_id());
-    } else if (const auto found = unfinished.find(record.operation_id()); found != unfinished.end()) {
-      found->second.push_back(record);
-    }
-    return true;
-  });
-  if (!status.ok()) return status;
-  std::vector<std::vector<v1::JournalRecord>> operations;
-  for (auto& [id, records] : unfinished) operations.push_back(std::move(records));
-  return operations;
 }
 
 }  // namespace jettyfleet

@@ -74,9 +74,6 @@ class OperationRunner {
   DecisionOutlet outlet_;
 };
 
-// The records of every operation that has begun and not ended, by operation id. For a coordinator's start.
-absl::StatusOr<std::vector<std::vector<v1::JournalRecord>>> UnfinishedOperations(const Journal& journal);
-
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_SERVER_ROLLING_OPERATION_RUNNER_H_
