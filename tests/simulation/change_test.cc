@@ -34,7 +34,8 @@ TEST_P(ChangeTest, EndsWellWhereNothingGoesWrong) {
 TEST_P(ChangeTest, LeavesNothingWhereItsCoordinatorDies) {
   SimWorld whole({.change = GetParam()});
   whole.Run();
-  ASSERT_GT(whole.appends(), 3);
+  // A report is one action: it is issued, and it ends.
+  ASSERT_GT(whole.appends(), GetParam() == SimChange::kReport ? 1 : 3);
   for (int dies_at = 1; dies_at <= whole.appends(); ++dies_at) {
     for (const bool before : {true, false}) {
       SCOPED_TRACE(testing::Message() << "at append " << dies_at << ", before: " << before);

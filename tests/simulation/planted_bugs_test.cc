@@ -473,6 +473,8 @@ void SeesEverythingDone(ClusterView* view) {
 
 bool TellsNoBalancer(v1::Action* action) { return !action->has_set_lb_server(); }
 
+bool TellsNobody(v1::Action*) { return false; }
+
 bool LeavesTheWeight(v1::Action* action) { return action->set_lb_weight().mode() != v1::SetLbWeight::MODE_CONFIGURED; }
 
 // Leases last for hours, and neither the lock nor a weight is given back.
@@ -522,6 +524,8 @@ std::vector<PlantedBug> CommonBugs() {
   for (const PlantedBug& kind : kinds) {
     bugs.push_back(In(kind, "SendsWithoutARecord", "record-first", {.forgets_actions = true}));
     bugs.push_back(In(kind, "StandsStill", "ends", {.stands_still = true}));
+    // It tells no load balancer, and takes no lease.
+    if (kind.name == NameOf(SimChange::kReport)) continue;
     // A node that catches up has no clients, and no load balancer is told of it.
     if (kind.name != "CatchUp") {
       bugs.push_back(In(kind, "NamesAnotherBackend", "not-ours", {.tamper = NamesAnotherBackend}));
@@ -552,6 +556,7 @@ std::vector<PlantedBug> ChangeBugs() {
       In(KindOf(SimChange::kRestore), "BelievesThatItIsBack", "true-success", believes_back),
       In(KindOf(SimChange::kReconcile), "BelievesThatItIsOut", "true-success", believes_out),
       In(KindOf(SimChange::kEndAll), "BelievesThatItIsUndone", "true-success", {.tamper = TellsNoBalancer}),
+      In(KindOf(SimChange::kReport), "BelievesThatItHasTold", "true-success", {.tamper = TellsNobody}),
   };
 }
 

@@ -679,6 +679,9 @@ Result SimAgent::Effect(const v1::Action& action, absl::Time began) {
     case v1::Action::kCleanupResource:
       cluster_->CleanUp(host_, action.cleanup_resource().node());
       return Make(Result::OUTCOME_DONE);
+    case v1::Action::kFailInstance:
+      ++cluster_->node(action.fail_instance().node()).fail_count;
+      return Make(Result::OUTCOME_DONE);
     case v1::Action::kSwitchArchive:
       return SwitchArchive(action.switch_archive());
     case v1::Action::kMaintainNode:

@@ -36,11 +36,15 @@ const char* NameOf(SimChange change) {
       return "Reconcile";
     case SimChange::kEndAll:
       return "EndAll";
+    case SimChange::kReport:
+      return "Report";
   }
   return "";
 }
 
-bool FollowsADrain(SimChange change) { return change != SimChange::kApply && change != SimChange::kDrain; }
+bool FollowsADrain(SimChange change) {
+  return change != SimChange::kApply && change != SimChange::kDrain && change != SimChange::kReport;
+}
 
 void DescribeForChanges(v1::ClusterDescription* description) {
   v1::ResourceDescription* const resource = description->mutable_resources(0);
@@ -67,6 +71,12 @@ std::unique_ptr<ChangeRun> MakeRun(SimChange change, const v1::ClusterDescriptio
       return std::make_unique<ReconcileRun>(/*take_over=*/false);
     case SimChange::kEndAll:
       return std::make_unique<EndAllRun>(/*take_over=*/false, restored);
+    case SimChange::kReport: {
+      RouteStep tell{"node-01", "the instance has failed"};
+      tell.action.mutable_fail_instance()->set_resource(kSimResource);
+      tell.action.mutable_fail_instance()->set_node(kSimChangedNode);
+      return std::make_unique<ActionList>(std::vector<RouteStep>{tell});
+    }
   }
   return nullptr;
 }
@@ -91,6 +101,9 @@ std::vector<std::string> LeftUndone(SimChange change, const SimCluster& cluster,
       break;
     case SimChange::kEndAll:
       if (SaysAllIsUndone(restored) && !balancer.leases().empty()) undone.push_back("the node is still held out");
+      break;
+    case SimChange::kReport:
+      if (cluster.nodes().at(kSimChangedNode).fail_count == 0) undone.push_back("Pacemaker knows of no failure");
       break;
   }
   return undone;

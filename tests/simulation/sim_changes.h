@@ -24,10 +24,12 @@ enum class SimChange {
   kRestore,    // `route restore`
   kReconcile,  // `route apply`, after HAProxy has lost the state of a drained server
   kEndAll,     // `restore`
+  kReport,     // `recover: at-once` tells Pacemaker of a failed instance
 };
 
 inline constexpr SimChange kSimChanges[] = {SimChange::kApply,   SimChange::kDrain,     SimChange::kShift,
-                                            SimChange::kRestore, SimChange::kReconcile, SimChange::kEndAll};
+                                            SimChange::kRestore, SimChange::kReconcile, SimChange::kEndAll,
+                                            SimChange::kReport};
 
 const char* NameOf(SimChange change);
 
