@@ -12,7 +12,6 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
-#include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "common/description/checks.h"
@@ -47,26 +46,21 @@ bool IsHostName(absl::string_view text) {
 
 bool IsHost(const std::string& text) { return IsUsableIp(text) || IsHostName(text); }
 
-MaybeProblem CheckAddresses(const v1::ClusterDescription& description) {
-  if (MaybeProblem bad = CheckCount("addresses", description.addresses().size(), kMostAddresses, "nodes")) return bad;
+void CheckAddresses(const Spot& at, const v1::ClusterDescription& description) {
+  if (!CheckCount(at, description.addresses().size(), kMostAddresses, "nodes")) return;
   const std::map<std::string, std::string> addresses(description.addresses().begin(), description.addresses().end());
   std::map<std::string, std::string> owners;
   for (const auto& [node, address] : addresses) {
-    const std::string path = Within("addresses", node);
-    if (MaybeProblem bad = CheckName(path, node)) return bad;
+    CheckName(at[node], node);
     if (!description.nodes().empty() && !absl::c_linear_search(description.nodes(), node)) {
-      return ProblemAt(path, absl::StrCat(node, " is not among the cluster's nodes; add it there or remove it here"));
+      at[node].Fail(node, " is not among the cluster's nodes; add it there or remove it here");
     }
     if (!IsHost(address)) {
-      return ProblemAt(path,
-                       "must be an IPv4 address, an IPv6 address without brackets, or a host name; without a port");
+      at[node].Fail("must be an IPv4 address, an IPv6 address without brackets, or a host name; without a port");
     }
     const auto [owner, first] = owners.emplace(absl::AsciiStrToLower(address), node);
-    if (!first) {
-      return ProblemAt(path, absl::StrCat(address, " is the address of ", owner->second, " too; give each its own"));
-    }
+    if (!first) at[node].Fail(address, " is the address of ", owner->second, " too; give each its own");
   }
-  return std::nullopt;
 }
 
 bool IsHostAndPort(absl::string_view text) {

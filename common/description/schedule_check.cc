@@ -1,8 +1,6 @@
-#include <algorithm>
 #include <set>
 #include <string>
 
-#include "absl/strings/str_cat.h"
 #include "common/description/checks.h"
 #include "common/drill/scenarios.h"
 #include "common/maintenance/task_name.h"
@@ -22,105 +20,79 @@ constexpr absl::Duration kLongestWindow = absl::Hours(7 * 24);
 constexpr absl::Duration kLongestQuiet = absl::Hours(7 * 24);
 constexpr absl::Duration kLongestInterval = absl::Hours(3660 * 24);
 
-MaybeProblem CheckScenarios(const std::string& path, const v1::ScheduleDescription& schedule) {
+void CheckScenarios(const Spot& at, const v1::ScheduleDescription& schedule) {
   if (schedule.has_task()) {
-    return schedule.scenarios().empty() ? std::nullopt
-                                        : ProblemAt(path, "cannot be given beside a task; make a schedule for each");
+    if (!schedule.scenarios().empty()) at.Fail("cannot be given beside a task; make a schedule for each");
+    return;
   }
-  if (schedule.scenarios().empty()) return ProblemAt(path, "is empty; name at least one scenario");
+  if (schedule.scenarios().empty()) at.Fail("is empty; name at least one scenario");
   std::set<int> seen;
   for (int i = 0; i < schedule.scenarios_size(); ++i) {
     const ScenarioDefinition* const scenario = FindScenario(schedule.scenarios(i));
-    if (scenario == nullptr) return ProblemAt(Item(path, i), "is no scenario of drills that this version knows");
-    if (!seen.insert(schedule.scenarios(i)).second) {
-      return ProblemAt(Item(path, i), absl::StrCat(scenario->name, " is given twice"));
-    }
+    if (scenario == nullptr) return at[i].Fail("is no scenario of drills that this version knows");
+    if (!seen.insert(schedule.scenarios(i)).second) return at[i].Fail(scenario->name, " is given twice");
     if (scenario->may_fence && !schedule.has_fencing()) {
-      return ProblemAt(Item(path, i), absl::StrCat(scenario->name,
-                                                   " can get a node fenced: somebody has to consent, as fencing: {by: "
-                                                   "WHO, reason: WHY}"));
+      at[i].Fail(scenario->name, " can get a node fenced: somebody has to consent, as fencing: {by: WHO, reason: WHY}");
     }
   }
-  return std::nullopt;
 }
 
-MaybeProblem CheckConsent(const std::string& path, const v1::FencingConsent& consent) {
-  if (MaybeProblem bad = CheckText(Within(path, "by"), consent.by())) return bad;
-  return CheckText(Within(path, "reason"), consent.reason());
+void CheckConsent(const Spot& at, const v1::FencingConsent& consent) {
+  CheckText(at["by"], consent.by());
+  CheckText(at["reason"], consent.reason());
 }
 
-MaybeProblem CheckSchedule(const std::string& path, const v1::ClusterDescription& description,
-                           const v1::ScheduleDescription& schedule) {
-  if (MaybeProblem bad = CheckName(Within(path, "name"), schedule.name())) return bad;
+void CheckSchedule(const Spot& at, const v1::ClusterDescription& description, const v1::ScheduleDescription& schedule) {
+  CheckName(at["name"], schedule.name());
   if (schedule.opens().empty() || schedule.opens().size() > kLongestCalendarEvent) {
-    return ProblemAt(Within(path, "opens"),
-                     "must be a calendar event of systemd, such as Sun *-*-1..7 03:00 Europe/Berlin");
+    at["opens"].Fail("must be a calendar event of systemd, such as Sun *-*-1..7 03:00 Europe/Berlin");
   }
   const absl::Duration lasts = FromProto(schedule.lasts());
-  if (MaybeProblem bad =
-          CheckDuration(Within(path, "lasts"), schedule.lasts(), kShortestWindow, kLongestWindow, absl::Minutes(1))) {
-    return bad;
-  }
-  if (MaybeProblem bad = CheckScenarios(Within(path, "scenarios"), schedule)) return bad;
+  CheckDuration(at["lasts"], schedule.lasts(), kShortestWindow, kLongestWindow, absl::Minutes(1));
+  CheckScenarios(at["scenarios"], schedule);
   if (schedule.nodes() < v1::ScheduleDescription::NODES_UNSPECIFIED ||
       schedule.nodes() > v1::ScheduleDescription::NODES_LONGEST_AGO) {
-    return ProblemAt(Within(path, "nodes"), "must be all, random or longest-ago");
+    at["nodes"].Fail("must be all, random or longest-ago");
   }
-  const auto& resources = description.resources();
-  const bool known = std::any_of(resources.begin(), resources.end(), [&schedule](const v1::ResourceDescription& one) {
-    return one.name() == schedule.resource();
-  });
-  const bool needs_resource = resources.size() > 1 && !schedule.has_task();
-  if (!known && (!schedule.resource().empty() || needs_resource)) {
-    return ProblemAt(Within(path, "resource"), schedule.resource().empty()
-                                                   ? "is missing: name one of the resources"
-                                                   : "must be the name of one of the resources");
+  if (schedule.resource().empty()) {
+    const bool is_needed = description.resources_size() > 1 && !schedule.has_task();
+    if (is_needed) at["resource"].Fail("is missing: name one of the resources");
+  } else if (ResourceNamed(description, schedule.resource()) == nullptr) {
+    at["resource"].Fail("must be the name of one of the resources");
   }
-  if (schedule.has_task() && !IsTaskName(schedule.task().name())) {
-    return ProblemAt(Within(path, "task"), absl::StrCat("must be ", kTaskNameForm));
-  }
+  if (schedule.has_task() && !IsTaskName(schedule.task().name())) at["task"].Fail("must be ", kTaskNameForm);
   if (schedule.has_task() && FromProto(schedule.task().time_limit()) + kTaskMargin > lasts) {
-    return ProblemAt(Within(path, "task_limit"), absl::StrCat("is too long for the window: one node may need ",
-                                                              absl::FormatDuration(kTaskMargin), " more than that"));
+    at["task_limit"].Fail("is too long for the window: one node may need ", absl::FormatDuration(kTaskMargin),
+                          " more than that");
   }
-  if (schedule.has_fencing()) {
-    if (MaybeProblem bad = CheckConsent(Within(path, "fencing"), schedule.fencing())) return bad;
-  }
-  if (MaybeProblem bad = CheckDuration(Within(path, "quiet"), schedule.quiet(), absl::ZeroDuration(), kLongestQuiet,
-                                       absl::Seconds(1))) {
-    return bad;
-  }
-  return CheckDuration(Within(path, "spread"), schedule.spread(), absl::ZeroDuration(), lasts / 2, absl::Seconds(1));
+  if (schedule.has_fencing()) CheckConsent(at["fencing"], schedule.fencing());
+  CheckDuration(at["quiet"], schedule.quiet(), absl::ZeroDuration(), kLongestQuiet, absl::Seconds(1));
+  CheckDuration(at["spread"], schedule.spread(), absl::ZeroDuration(), lasts / 2, absl::Seconds(1));
 }
 
 }  // namespace
 
-MaybeProblem CheckSchedules(const v1::ClusterDescription& description) {
-  if (description.has_without_fencing()) {
-    if (MaybeProblem bad = CheckConsent("without_fencing", description.without_fencing())) return bad;
-  }
-  if (MaybeProblem bad = CheckCount("schedules", description.schedules_size(), kMostSchedules, "schedules")) return bad;
+void CheckSchedules(const Spot& at, const v1::ClusterDescription& description) {
+  if (description.has_without_fencing()) CheckConsent(at["without_fencing"], description.without_fencing());
+  if (!CheckCount(at["schedules"], description.schedules_size(), kMostSchedules, "schedules")) return;
   std::set<std::string> names;
   for (int i = 0; i < description.schedules_size(); ++i) {
-    const std::string path = Item("schedules", i);
-    if (MaybeProblem bad = CheckSchedule(path, description, description.schedules(i))) return bad;
-    if (!names.insert(description.schedules(i).name()).second) {
-      return ProblemAt(Within(path, "name"), absl::StrCat(description.schedules(i).name(), " is given twice"));
-    }
+    const v1::ScheduleDescription& schedule = description.schedules(i);
+    CheckSchedule(at["schedules"][i], description, schedule);
+    if (!names.insert(schedule.name()).second) at["schedules"][i]["name"].Fail(schedule.name(), " is given twice");
   }
-  if (MaybeProblem bad = CheckCount("blackouts", description.blackouts_size(), kMostBlackouts, "blackouts")) return bad;
+  if (!CheckCount(at["blackouts"], description.blackouts_size(), kMostBlackouts, "blackouts")) return;
   for (int i = 0; i < description.blackouts_size(); ++i) {
     const v1::Blackout& blackout = description.blackouts(i);
-    const std::string path = Item("blackouts", i);
-    if (MaybeProblem bad = CheckDate(Within(path, "from"), blackout.from())) return bad;
-    if (MaybeProblem bad = CheckDate(Within(path, "until"), blackout.until())) return bad;
+    const Spot item = at["blackouts"][i];
+    CheckDate(item["from"], blackout.from());
+    CheckDate(item["until"], blackout.until());
     // Dates of this form are in the order of their letters.
-    if (blackout.until() < blackout.from()) return ProblemAt(Within(path, "until"), "is before the first day");
-    if (MaybeProblem bad = CheckText(Within(path, "reason"), blackout.reason())) return bad;
+    if (blackout.until() < blackout.from()) item["until"].Fail("is before the first day");
+    CheckText(item["reason"], blackout.reason());
   }
-  if (!description.has_drilled_every()) return std::nullopt;
-  return CheckDuration("drilled_every", description.drilled_every(), absl::Hours(24), kLongestInterval,
-                       absl::Hours(24));
+  if (!description.has_drilled_every()) return;
+  CheckDuration(at["drilled_every"], description.drilled_every(), absl::Hours(24), kLongestInterval, absl::Hours(24));
 }
 
 }  // namespace jettyfleet

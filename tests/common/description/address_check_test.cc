@@ -7,10 +7,16 @@
 namespace jettyfleet {
 namespace {
 
+MaybeProblem ProblemOfAddresses(const v1::ClusterDescription& description) {
+  MaybeProblem first;
+  CheckAddresses(Spot(&first)["addresses"], description);
+  return first;
+}
+
 MaybeProblem Check(const std::string& address) {
   v1::ClusterDescription description;
   (*description.mutable_addresses())["node-01"] = address;
-  return CheckAddresses(description);
+  return ProblemOfAddresses(description);
 }
 
 TEST(AddressCheckTest, TakesAddressesAndHostNames) {
@@ -39,22 +45,22 @@ TEST(AddressCheckTest, RefusesWhatNobodyCanBeReachedAt) {
 TEST(AddressCheckTest, NodesAreThoseThatThereAre) {
   v1::ClusterDescription description;
   (*description.mutable_addresses())["node-01"] = "10.0.0.1";
-  EXPECT_FALSE(CheckAddresses(description).has_value()) << "without nodes the cluster decides";
+  EXPECT_FALSE(ProblemOfAddresses(description).has_value()) << "without nodes the cluster decides";
   description.add_nodes("node-02");
-  ASSERT_TRUE(CheckAddresses(description).has_value());
+  ASSERT_TRUE(ProblemOfAddresses(description).has_value());
   description.add_nodes("node-01");
-  EXPECT_FALSE(CheckAddresses(description).has_value());
+  EXPECT_FALSE(ProblemOfAddresses(description).has_value());
   (*description.mutable_addresses())["no node"] = "10.0.0.2";
-  ASSERT_TRUE(CheckAddresses(description).has_value());
-  EXPECT_EQ(CheckAddresses(description)->path, "addresses.no node");
+  ASSERT_TRUE(ProblemOfAddresses(description).has_value());
+  EXPECT_EQ(ProblemOfAddresses(description)->path, "addresses.no node");
 }
 
 TEST(AddressCheckTest, OneAddressIsOneNodes) {
   v1::ClusterDescription description;
   (*description.mutable_addresses())["node-01"] = "web.example";
   (*description.mutable_addresses())["node-02"] = "WEB.example";
-  ASSERT_TRUE(CheckAddresses(description).has_value());
-  EXPECT_EQ(CheckAddresses(description)->path, "addresses.node-02");
+  ASSERT_TRUE(ProblemOfAddresses(description).has_value());
+  EXPECT_EQ(ProblemOfAddresses(description)->path, "addresses.node-02");
 }
 
 TEST(AddressCheckTest, NotWithoutLimit) {
@@ -62,8 +68,8 @@ TEST(AddressCheckTest, NotWithoutLimit) {
   for (int i = 0; i < 65; ++i) {
     (*description.mutable_addresses())["n" + std::to_string(i)] = "10.0.0." + std::to_string(i + 1);
   }
-  ASSERT_TRUE(CheckAddresses(description).has_value());
-  EXPECT_EQ(CheckAddresses(description)->path, "addresses");
+  ASSERT_TRUE(ProblemOfAddresses(description).has_value());
+  EXPECT_EQ(ProblemOfAddresses(description)->path, "addresses");
 }
 
 }  // namespace
