@@ -20,7 +20,6 @@
 #include "common/check_port.h"
 #include "common/description/validate.h"
 #include "common/description/yaml_fields.h"
-#include "common/description/yaml_keys.h"
 #include "common/description/yaml_reader.h"
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
@@ -30,9 +29,155 @@ namespace {
 
 using google::protobuf::Message;
 using Schedule = v1::ScheduleDescription;
+using Sessions = v1::SessionsDescription;
 
 constexpr char kApiVersion[] = "jettyfleet/v1";
 constexpr char kKind[] = "Cluster";
+
+constexpr YamlKey kTimeout[] = {{.key = "timeout", .field = "start_timeout"}};
+constexpr YamlKey kStopTimeout[] = {{.key = "timeout", .field = "stop_timeout"}};
+constexpr YamlKey kMonitor[] = {
+    {.key = "interval", .usual = "10s", .field = "monitor_interval", .older = "monitor_interval"},
+    {.key = "timeout", .field = "monitor_timeout"},
+    {.key = "on_fail"},
+};
+constexpr YamlKey kOperations[] = {
+    {.key = "start", .keys = kTimeout, .same_message = true, .flow = true},
+    {.key = "stop", .keys = kStopTimeout, .same_message = true, .flow = true},
+    {.key = "monitor", .keys = kMonitor, .same_message = true, .flow = true},
+};
+
+constexpr YamlKey kClone[] = {
+    {.key = "max",
+     .field = "clone_max",
+     .not_zero = "must be 1 or more; remove the key for as many instances as nodes"},
+    {.key = "node_max", .usual = "1", .field = "clone_node_max"},
+    {.key = "interleave"},
+    {.key = "ordered"},
+};
+
+constexpr YamlKey kHealth[] = {
+    {.key = "port", .usual = nullptr},
+    {.key = "path", .usual = "/"},
+    {.key = "status", .usual = "200"},
+    {.key = "timeout", .usual = "2s"},
+    {.key = "host"},
+    {.key = "tls"},
+    {.key = "credentials"},
+    {.key = "proxy_protocol"},
+    {.key = "client_certificate"},
+    {.key = "headers", .entries = "header: value"},
+    {.key = "body", .quoted = true},
+    {.key = "version", .quoted = true},
+};
+
+constexpr YamlKey kReadyForNext[] = {{.key = "path", .usual = nullptr}, {.key = "within", .usual = "10m"}};
+
+constexpr YamlKey kTraffic[] = {
+    {.key = "url", .usual = nullptr},
+    {.key = "requests_per_second", .usual = "50"},
+    {.key = "virtual_users", .usual = "20"},
+    {.key = "timeout", .usual = "2s"},
+    {.key = "counter_pattern", .quoted = true},
+    {.key = "node_pattern", .quoted = true},
+    {.key = "authorities"},
+};
+
+constexpr YamlKey kPaths[] = {
+    {.key = "local"},
+    {.key = "shared"},
+    {.key = "volatile"},
+    {.key = "min_free_percent", .not_zero = "must be 1 to 99; silence the check paths.space to allow any"},
+};
+
+constexpr YamlWord kAffinities[] = {{"cookie", Sessions::AFFINITY_COOKIE},
+                                    {"worker-name", Sessions::AFFINITY_WORKER_NAME},
+                                    {"none", Sessions::AFFINITY_NONE}};
+constexpr YamlWord kStores[] = {{"memory", Sessions::STORE_MEMORY},
+                                {"jdbc", Sessions::STORE_JDBC},
+                                {"file", Sessions::STORE_FILE},
+                                {"other", Sessions::STORE_OTHER},
+                                {"application", Sessions::STORE_APPLICATION},
+                                {"none", Sessions::STORE_NONE}};
+constexpr YamlKey kSessions[] = {
+    {.key = "affinity", .usual = nullptr, .words = kAffinities},
+    {.key = "store", .usual = nullptr, .words = kStores},
+    {.key = "cache_null", .usual = "false"},
+    {.key = "cookie"},
+    {.key = "store_address", .quoted = true},
+};
+// Jetty's own name for its session cookie; the other one the load balancer sets, so it must not be the same.
+constexpr char kWorkerNameCookie[] = "JSESSIONID";
+constexpr char kAffinityCookie[] = "JETTYFLEET";
+
+constexpr YamlKey kIdentity[] = {{.key = "archives"}, {.key = "configuration"}, {.key = "may_differ", .quoted = true}};
+
+constexpr YamlKey kParallelSafe[] = {
+    {.key = "by", .usual = nullptr}, {.key = "date", .usual = nullptr}, {.key = "evidence", .usual = nullptr}};
+
+constexpr YamlWord kRecovers[] = {{"by-monitor", v1::RECOVER_UNSPECIFIED}, {"at-once", v1::RECOVER_AT_ONCE}};
+constexpr YamlKey kRecover[] = {
+    {.key = "mode", .usual = nullptr, .field = "recover", .words = kRecovers},
+    {.key = "after_failed_probes",
+     .field = "recover_after_failed_probes",
+     .not_zero = "must be 1 to 100; remove the key to leave units alone that are active and do not serve"},
+};
+constexpr YamlKey kRecoverWord[] = {{.key = "recover", .words = kRecovers}};
+
+// The older, shorter way to write operations.monitor.interval.
+void ReadMonitorInterval(YamlFile& file, const YamlMap& map, const YamlNode& node, Message* message) {
+  const std::string path = map.PathOf("monitor_interval");
+  auto* const resource = static_cast<v1::ResourceDescription*>(message);
+  *resource->mutable_monitor_interval() = ToProto(ReadDuration(file, node, path));
+  file.NoteAs(map.PathOf("operations.monitor.interval"), path);
+}
+
+// A word, or a map where there is more to say than the word.
+void ReadRecover(YamlFile& file, const YamlMap& map, const YamlNode& node, Message* message) {
+  if (node.kind == YamlNode::Kind::kMap) return ReadKeys(file, node, map.PathOf("recover"), kRecover, message);
+  ReadValue(file, node, map.PathOf("recover"), kRecoverWord[0], message);
+}
+
+void EmitRecover(YAML::Emitter& out, const Message& message) {
+  const auto& resource = static_cast<const v1::ResourceDescription&>(message);
+  if (resource.recover() != v1::RECOVER_AT_ONCE) return;
+  if (resource.recover_after_failed_probes() == 0) return EmitKeys(out, kRecoverWord, message);
+  out << YAML::Key << "recover" << YAML::Value << YAML::Flow << YAML::BeginMap;
+  EmitKeys(out, kRecover, message);
+  out << YAML::EndMap;
+}
+
+constexpr YamlKey kResource[] = {
+    {.key = "name", .usual = nullptr},
+    {.key = "unit", .usual = nullptr},
+    {.key = "nodes", .flow = true},
+    {.key = "monitor_interval", .read = ReadMonitorInterval},
+    {.key = "operations", .keys = kOperations, .same_message = true},
+    {.key = "clone", .keys = kClone, .same_message = true, .flow = true},
+    {.key = "ports", .flow = true},
+    {.key = "health", .usual = nullptr, .keys = kHealth},
+    {.key = "ready_for_next", .keys = kReadyForNext, .flow = true},
+    {.key = "min_serving", .usual = "1"},
+    {.key = "migration_threshold", .not_zero = "must be 1 to 1000000; remove the key to leave it as it is"},
+    {.key = "failure_timeout"},
+    {.key = "traffic", .keys = kTraffic},
+    {.key = "configuration", .entries = "configuration: folder"},
+    {.key = "back_within"},
+    {.key = "paths", .keys = kPaths},
+    {.key = "sessions", .keys = kSessions},
+    {.key = "identity", .keys = kIdentity},
+    {.key = "parallel_safe", .keys = kParallelSafe},
+    {.key = "recover", .read = ReadRecover, .emit = EmitRecover},
+};
+
+// Sets what follows from other keys where it is not given.
+void FillInResource(v1::ResourceDescription* resource) {
+  if (resource->ports().empty()) resource->add_ports(resource->health().port());
+  if (!resource->has_sessions() || !resource->sessions().cookie().empty()) return;
+  Sessions* const sessions = resource->mutable_sessions();
+  if (sessions->affinity() == Sessions::AFFINITY_COOKIE) sessions->set_cookie(kAffinityCookie);
+  if (sessions->affinity() == Sessions::AFFINITY_WORKER_NAME) sessions->set_cookie(kWorkerNameCookie);
+}
 
 constexpr YamlKey kLoadBalancer[] = {
     {.key = "host"},
@@ -115,8 +260,7 @@ constexpr YamlKey kTask[] = {
     {.key = "task_limit", .usual = "1h", .field = "time_limit"},
 };
 
-void ReadTask(YamlFile& file, const YamlMap& map, Message* message) {
-  if (map.Find("task") == nullptr) return;
+void ReadTask(YamlFile& file, const YamlMap& map, const YamlNode&, Message* message) {
   ReadKeysOf(file, map, kTask, static_cast<Schedule*>(message)->mutable_task());
 }
 
@@ -136,7 +280,7 @@ v1::Scenario ReadScenario(YamlFile& file, const YamlNode& node, const std::strin
   return v1::SCENARIO_UNSPECIFIED;
 }
 
-void ReadScenarios(YamlFile& file, const YamlMap& map, Message* message) {
+void ReadScenarios(YamlFile& file, const YamlMap& map, const YamlNode&, Message* message) {
   auto* const schedule = static_cast<Schedule*>(message);
   for (const YamlNode* const scenario : map.List("scenarios")) {
     const std::string item = absl::StrCat(map.PathOf("scenarios"), "[", schedule->scenarios_size(), "]");
@@ -153,11 +297,9 @@ void EmitScenarios(YAML::Emitter& out, const Message& message) {
 }
 
 // None may be lost: 0 is a budget, too, so another field says that there is one.
-void ReadLostSessions(YamlFile& file, const YamlMap& map, Message* message) {
-  const YamlNode* const node = map.Find("lost_sessions");
-  if (node == nullptr) return;
+void ReadLostSessions(YamlFile& file, const YamlMap& map, const YamlNode& node, Message* message) {
   auto* const budget = static_cast<v1::TrafficBudget*>(message);
-  budget->set_lost_sessions(ReadNumber(file, *node, map.PathOf("lost_sessions")));
+  budget->set_lost_sessions(ReadNumber(file, node, map.PathOf("lost_sessions")));
   budget->set_judge_sessions(true);
 }
 
@@ -191,14 +333,12 @@ constexpr YamlKey kSchedule[] = {
 };
 
 // `drilled_every`: a number of days, such as 35d.
-void ReadDrilledEvery(YamlFile& file, const YamlMap& map, Message* message) {
-  const YamlNode* const node = map.Find("drilled_every");
-  if (node == nullptr) return;
-  const std::string text = ReadString(file, *node, "drilled_every");
+void ReadDrilledEvery(YamlFile& file, const YamlMap&, const YamlNode& node, Message* message) {
+  const std::string text = ReadString(file, node, "drilled_every");
   absl::string_view digits = text;
   uint32_t days = 0;
   if (!absl::ConsumeSuffix(&digits, "d") || !absl::SimpleAtoi(digits, &days) || days > kMostDays) {
-    file.Fail(node->at, "drilled_every",
+    file.Fail(node.at, "drilled_every",
               absl::StrCat(QuoteInput(text), " is no number of days up to ", kMostDays, ", such as 35d"));
     days = 0;
   }
@@ -228,38 +368,32 @@ void EmitKind(YAML::Emitter& out, const google::protobuf::Message&) {
 void CheckKind(YamlFile& file, const YamlNode& root) {
   if (root.kind != YamlNode::Kind::kMap) return;
   for (const auto& [key, wanted] : std::map<std::string, std::string>{{"apiVersion", kApiVersion}, {"kind", kKind}}) {
-    std::optional<std::size_t> found;
-    for (std::size_t i = 0; i < root.keys.size(); ++i) {
-      if (root.keys[i].text == key) found = i;
-    }
-    if (!found.has_value()) {
+    const YamlNode* const given = root.Find(key);
+    if (given == nullptr) {
       file.Fail(root.at, key, absl::StrCat("is missing; add ", key, ": ", wanted));
-    } else if (root.values[*found].text != wanted) {
-      file.Fail(root.values[*found].at, key,
-                absl::StrCat(QuoteInput(root.values[*found].text), " is not supported; only ", wanted, " is"));
+    } else if (given->text != wanted) {
+      file.Fail(given->at, key, absl::StrCat(QuoteInput(given->text), " is not supported; only ", wanted, " is"));
     }
   }
 }
 
-std::vector<YamlKey> ClusterKeys() {
-  return {
-      {.key = "apiVersion", .read = ReadElsewhere, .emit = EmitKind},
-      {.key = "kind", .read = ReadElsewhere},
-      {.key = "cluster", .usual = nullptr},
-      {.key = "labels", .entries = "label: value"},
-      {.key = "nodes", .flow = true},
-      {.key = "addresses", .entries = "node: address"},
-      {.key = "resources", .usual = nullptr, .keys = ResourceKeys()},
-      {.key = "load_balancers", .keys = kLoadBalancer},
-      {.key = "traffic", .keys = TrafficKeys()},
-      {.key = "alerts", .keys = kAlerts},
-      {.key = "checks", .keys = kOverride},
-      {.key = "without_fencing", .keys = kConsent},
-      {.key = "schedules", .keys = kSchedule},
-      {.key = "blackouts", .keys = kBlackout, .flow = true},
-      {.key = "drilled_every", .read = ReadDrilledEvery, .emit = EmitDrilledEvery},
-  };
-}
+constexpr YamlKey kCluster[] = {
+    {.key = "apiVersion", .read = ReadElsewhere, .emit = EmitKind},
+    {.key = "kind", .read = ReadElsewhere},
+    {.key = "cluster", .usual = nullptr},
+    {.key = "labels", .entries = "label: value"},
+    {.key = "nodes", .flow = true},
+    {.key = "addresses", .entries = "node: address"},
+    {.key = "resources", .usual = nullptr, .keys = kResource},
+    {.key = "load_balancers", .keys = kLoadBalancer},
+    {.key = "traffic", .keys = kTraffic},
+    {.key = "alerts", .keys = kAlerts},
+    {.key = "checks", .keys = kOverride},
+    {.key = "without_fencing", .keys = kConsent},
+    {.key = "schedules", .keys = kSchedule},
+    {.key = "blackouts", .keys = kBlackout, .flow = true},
+    {.key = "drilled_every", .read = ReadDrilledEvery, .emit = EmitDrilledEvery},
+};
 
 }  // namespace
 
@@ -269,9 +403,9 @@ absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, 
   YamlFile file{std::string(file_name)};
   v1::ClusterDescription description;
   CheckKind(file, *root);
-  ReadKeys(file, *root, "", ClusterKeys(), &description);
+  ReadKeys(file, *root, "", kCluster, &description);
   if (!file.status().ok()) return file.status();
-  for (v1::ResourceDescription& resource : *description.mutable_resources()) FillIn(&resource);
+  for (v1::ResourceDescription& resource : *description.mutable_resources()) FillInResource(&resource);
   for (v1::ScheduleDescription& schedule : *description.mutable_schedules()) FillInSchedule(&schedule);
   if (const std::optional<DescriptionProblem> problem = FindProblem(description); problem.has_value()) {
     file.FailAtPath(problem->path, problem->what);
@@ -287,7 +421,7 @@ absl::Status ErrorInDescription(absl::string_view yaml, absl::string_view file_n
   if (!root.ok()) return root.status();
   YamlFile file{std::string(file_name)};
   v1::ClusterDescription description;
-  ReadKeys(file, *root, "", ClusterKeys(), &description);
+  ReadKeys(file, *root, "", kCluster, &description);
   file.FailAtPath(path, what);
   return file.status();
 }
@@ -295,7 +429,7 @@ absl::Status ErrorInDescription(absl::string_view yaml, absl::string_view file_n
 std::string EmitDescription(const v1::ClusterDescription& description) {
   YAML::Emitter out;
   out << YAML::BeginMap;
-  EmitKeys(out, ClusterKeys(), FoldCheckPorts(description));
+  EmitKeys(out, kCluster, FoldCheckPorts(description));
   out << YAML::EndMap;
   return absl::StrCat(out.c_str(), "\n");
 }

@@ -212,7 +212,7 @@ void ReadKeysOf(YamlFile& file, const YamlMap& map, absl::Span<const YamlKey> ke
   for (const YamlKey& key : keys) {
     const YamlNode* const given = key.usual == nullptr ? map.Require(key.key) : map.Find(key.key);
     if (key.read != nullptr) {
-      key.read(file, map, message);
+      if (given != nullptr) key.read(file, map, *given, message);
     } else if (given == nullptr) {
       SetUsual(file, key, message);
     } else if (key.same_message) {

@@ -41,13 +41,13 @@ struct YamlKey {
   const char* entries = nullptr;
   // An older key for the same, which must not be given as well. Its own row stands before this one.
   const char* older = nullptr;
-  // For what no row can say. Both are called whether the key is given or not; `emit` writes the key, too.
-  void (*read)(YamlFile& file, const YamlMap& map, google::protobuf::Message* message) = nullptr;
+  // For what no row can say. `read` gets what is given under the key; `emit` is always called, and writes the key, too.
+  void (*read)(YamlFile& file, const YamlMap& map, const YamlNode& node, google::protobuf::Message* message) = nullptr;
   void (*emit)(YAML::Emitter& out, const google::protobuf::Message& message) = nullptr;
 };
 
 // `read` of a key that another row, or its caller, has read.
-inline void ReadElsewhere(YamlFile&, const YamlMap&, google::protobuf::Message*) {}
+inline void ReadElsewhere(YamlFile&, const YamlMap&, const YamlNode&, google::protobuf::Message*) {}
 
 // Errors go to the file.
 void ReadKeys(YamlFile& file, const YamlNode& node, const std::string& path, absl::Span<const YamlKey> keys,

@@ -93,9 +93,9 @@ std::string YamlMap::PathOf(absl::string_view key) const {
   return path_.empty() ? std::string(key) : absl::StrCat(path_, ".", key);
 }
 
-const YamlNode* YamlMap::Find(absl::string_view key) const {
-  for (std::size_t i = 0; i < node_.keys.size(); ++i) {
-    if (node_.keys[i].text == key) return &node_.values[i];
+const YamlNode* YamlNode::Find(absl::string_view key) const {
+  for (std::size_t i = 0; i < keys.size(); ++i) {
+    if (keys[i].text == key) return &values[i];
   }
   return nullptr;
 }

@@ -35,6 +35,9 @@ struct YamlNode {
   bool plain = true;             // kScalar: not in quotes, so it may be a number
   std::vector<YamlNode> keys;    // kMap: scalars, each once; values[i] belongs to keys[i]
   std::vector<YamlNode> values;  // kMap and kSequence
+
+  // Null: it is no map, or has no such key.
+  const YamlNode* Find(absl::string_view key) const;
 };
 
 // "FILE:LINE:COLUMN: MESSAGE", with InvalidArgument.
@@ -82,7 +85,7 @@ class YamlMap {
 
   std::string PathOf(absl::string_view key) const;
   // Null when it is not given.
-  const YamlNode* Find(absl::string_view key) const;
+  const YamlNode* Find(absl::string_view key) const { return node_.Find(key); }
   // An error when it is not given.
   const YamlNode* Require(absl::string_view key) const;
 

@@ -1,6 +1,4 @@
 // The keys of a resource and what they may not say, as an operator meets them: through ParseDescription.
-#include "common/description/yaml_keys.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
