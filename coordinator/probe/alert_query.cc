@@ -6,6 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <set>
+#include <utility>
 
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
@@ -14,7 +15,6 @@
 #include "absl/time/time.h"
 #include "common/proto_time.h"
 #include "common/render/html.h"
-#include "coordinator/probe/http_url.h"
 #include "coordinator/probe/traffic_settings.h"
 #include "coordinator/probe/traffic_tally.h"
 #include "coordinator/probe/user_connection.h"
@@ -65,29 +65,15 @@ std::string AskAlerts(const v1::AlertsDescription& alerts) {
   question.set_url(AddressOf(absl::StrCat(absl::StripSuffix(alerts.prometheus(), "/"), "/api/v1/query?query="),
                              absl::StrCat("topk(", kMostNamed, ", ", alerts.none_of(), ")")));
   *question.mutable_timeout() = ToProto(kPatience);
-  const absl::StatusOr<TrafficSettings> settings = CheckTraffic(question);
+  absl::StatusOr<TrafficSettings> settings = CheckTraffic(question);
   if (!settings.ok()) return std::string(settings.status().message());
   boost::asio::io_context io;
-  ServerAddress address(io, settings->url);
-  UserConnection connection(io, address, *settings);
-  address.LookUp([] {});
-  io.run();
-  std::string firing;
-  connection.Get("", std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(kPatience),
-                 [&](const Answer& answer) {
-                   if (!answer.failure.has_value()) {
-                     firing = FiringIn(answer.body);
-                   } else {
-                     firing = absl::StrCat("Prometheus at ", alerts.prometheus(),
-                                           " cannot be asked what fires: ", FailureName(*answer.failure),
-                                           answer.status == 0 ? "" : absl::StrCat(" ", answer.status),
-                                           answer.detail.empty() ? "" : absl::StrCat(", ", answer.detail));
-                   }
-                 });
-  io.restart();
-  io.run();
-  connection.Close();
-  return firing;
+  const Answer answer = WaitingClient(io, *std::move(settings)).Get("", std::chrono::steady_clock::time_point::max());
+  if (!answer.failure.has_value()) return FiringIn(answer.body);
+  return absl::StrCat("Prometheus at ", alerts.prometheus(),
+                      " cannot be asked what fires: ", FailureName(*answer.failure),
+                      answer.status == 0 ? "" : absl::StrCat(" ", answer.status),
+                      answer.detail.empty() ? "" : absl::StrCat(", ", answer.detail));
 }
 
 }  // namespace jettyfleet

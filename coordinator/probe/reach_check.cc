@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "coordinator/probe/answer_origin.h"
-#include "coordinator/probe/http_url.h"
 #include "coordinator/probe/traffic_settings.h"
 #include "coordinator/probe/traffic_tally.h"
 #include "coordinator/probe/user_connection.h"
@@ -19,14 +18,6 @@ namespace jettyfleet {
 namespace {
 
 using SteadyClock = std::chrono::steady_clock;
-
-struct Place {
-  Place(boost::asio::io_context& io, TrafficSettings checked)
-      : settings(std::move(checked)), address(io, settings.url), connection(io, address, settings) {}
-  TrafficSettings settings;  // only its URL changes, by redirects
-  ServerAddress address;
-  UserConnection connection;
-};
 
 void Count(SessionVerdict verdict, WalkAnswer* answer) {
   switch (verdict) {
@@ -66,105 +57,78 @@ bool AllHaveAnswered(const ReachQuestion& question, const ReachAnswer& so_far) {
 }  // namespace
 
 WalkAnswer WalkSession(const WalkOrder& order, const std::atomic<bool>& stop) {
-  WalkAnswer walked;
   boost::asio::io_context io;
-  std::vector<std::unique_ptr<Place>> places;
+  std::vector<std::unique_ptr<WaitingClient>> places;
   for (const std::string& url : order.urls) {
     v1::TrafficDescription traffic = order.traffic;
     traffic.set_url(url);
     absl::StatusOr<TrafficSettings> settings = CheckTraffic(traffic);
-    if (settings.ok() && !order.host.empty()) settings->url.host_header = order.host;
-    if (settings.ok() && settings->tls != nullptr && order.asks_nodes) {
-      settings->tls->set_verify_mode(boost::asio::ssl::verify_none);
-    }
-    if (!settings.ok()) {
-      walked.usable = settings.status();
-      return walked;
-    }
-    places.push_back(std::make_unique<Place>(io, *std::move(settings)));
-    places.back()->address.LookUp([] {});
+    if (!settings.ok()) return {.usable = settings.status()};
+    if (!order.host.empty()) settings->url.host_header = order.host;
+    if (settings->tls != nullptr && order.asks_nodes) settings->tls->set_verify_mode(boost::asio::ssl::verify_none);
+    places.push_back(std::make_unique<WaitingClient>(io, *std::move(settings)));
   }
-  if (places.empty()) {
-    walked.usable = absl::InvalidArgumentError("there is nothing to ask");
-    return walked;
-  }
-  io.run();
+  if (places.empty()) return {.usable = absl::InvalidArgumentError("there is nothing to ask")};
+  WalkAnswer walked;
   CookieJar jar;
   SessionJudge judge;
   const auto end = SteadyClock::now() + absl::ToChronoMilliseconds(order.longest);
   while (!stop && walked.requests < order.requests && SteadyClock::now() < end) {
-    Place& place = *places[walked.requests % places.size()];
+    WaitingClient& place = *places[walked.requests % places.size()];
     ++walked.requests;
-    const auto deadline = std::min(end, SteadyClock::now() + absl::ToChronoMilliseconds(place.settings.timeout));
-    place.connection.Get(jar.Header(absl::Now()), deadline, [&](const Answer& answer) {
-      for (const std::string& cookie : answer.set_cookies) jar.Store(cookie, absl::Now());
-      if (answer.failure.has_value()) {
-        ++walked.failures;
-        if (walked.first_failure.empty()) walked.first_failure = FailureName(*answer.failure);
-        return;
-      }
-      const SessionEvidence evidence = ReadEvidence(place.settings, answer.body, std::string(jar.SessionValue()));
-      if (evidence.cookie.empty() && FollowRedirect(answer, &place.settings, &place.address)) {
-        --walked.requests;
-        return;
-      }
-      if (evidence.counter.has_value()) ++walked.counted;
-      walked.nodes.push_back(
-          AnsweringNode(place.settings, order.answerers, answer.body, evidence.cookie, answer.set_cookies));
-      Count(judge.Judge(evidence), &walked);
-    });
-    io.restart();
-    io.run();
-    place.connection.Close();
+    const Answer answer = place.Get(jar.Header(absl::Now()), end);
+    for (const std::string& cookie : answer.set_cookies) jar.Store(cookie, absl::Now());
+    if (answer.failure.has_value()) {
+      ++walked.failures;
+      if (walked.first_failure.empty()) walked.first_failure = FailureName(*answer.failure);
+      continue;
+    }
+    const SessionEvidence evidence = ReadEvidence(place.settings, answer.body, std::string(jar.SessionValue()));
+    if (evidence.cookie.empty() && FollowRedirect(answer, &place.settings, &place.address)) {
+      --walked.requests;
+      continue;
+    }
+    if (evidence.counter.has_value()) ++walked.counted;
+    walked.nodes.push_back(
+        AnsweringNode(place.settings, order.answerers, answer.body, evidence.cookie, answer.set_cookies));
+    Count(judge.Judge(evidence), &walked);
   }
   return walked;
 }
 
 ReachAnswer AskUntilAllAnswer(const ReachQuestion& question, const std::atomic<bool>& stop) {
-  ReachAnswer result;
-  result.url = question.traffic.url();
   absl::StatusOr<TrafficSettings> settings = CheckTraffic(question.traffic);
-  if (!settings.ok()) {
-    result.usable = settings.status();
-    return result;
-  }
+  ReachAnswer result{.url = question.traffic.url(), .usable = settings.status()};
+  if (!settings.ok()) return result;
   const Answerers answerers{question.nodes, question.node_of_server};
   const auto end = SteadyClock::now() + kLongest;
   boost::asio::io_context io;
-  ServerAddress address(io, settings->url);
-  UserConnection connection(io, address, *settings);
-  address.LookUp([] {});
-  io.run();
+  WaitingClient client(io, *std::move(settings));
   const uint32_t most = kMostRequestsPerNode * static_cast<uint32_t>(std::max<std::size_t>(question.nodes.size(), 1));
   while (!stop && result.requests < most && SteadyClock::now() < end && !AllHaveAnswered(question, result)) {
     ++result.requests;
-    const auto deadline = std::min(end, SteadyClock::now() + absl::ToChronoMilliseconds(settings->timeout));
-    connection.Get("", deadline, [&](const Answer& answer) {
-      if (answer.failure.has_value()) {
-        ++result.failures;
-        if (*answer.failure == RequestFailure::kLimited) ++result.limited;
-        if (*answer.failure == RequestFailure::kTls) ++result.untrusted;
-        if (result.first_failure.empty()) {
-          result.first_failure =
-              absl::StrCat(FailureName(*answer.failure), answer.detail.empty() ? "" : ": ", answer.detail);
-        }
-        return;
+    const Answer answer = client.Get("", end);
+    if (answer.failure.has_value()) {
+      ++result.failures;
+      if (*answer.failure == RequestFailure::kLimited) ++result.limited;
+      if (*answer.failure == RequestFailure::kTls) ++result.untrusted;
+      if (result.first_failure.empty()) {
+        result.first_failure =
+            absl::StrCat(FailureName(*answer.failure), answer.detail.empty() ? "" : ": ", answer.detail);
       }
-      const std::string node = NodeOf(*settings, answerers, answer);
-      if (node.empty() && FollowRedirect(answer, &*settings, &address)) {
-        --result.requests;
-      } else if (node.empty() && IsRedirect(answer)) {
-        ++result.redirects;
-        result.redirected = RedirectWords(answer);
-      } else if (node.empty()) {
-        ++result.nameless;
-      } else {
-        ++result.by_node[node];
-      }
-    });
-    io.restart();
-    io.run();
-    connection.Close();
+      continue;
+    }
+    const std::string node = NodeOf(client.settings, answerers, answer);
+    if (node.empty() && FollowRedirect(answer, &client.settings, &client.address)) {
+      --result.requests;
+    } else if (node.empty() && IsRedirect(answer)) {
+      ++result.redirects;
+      result.redirected = RedirectWords(answer);
+    } else if (node.empty()) {
+      ++result.nameless;
+    } else {
+      ++result.by_node[node];
+    }
   }
   return result;
 }

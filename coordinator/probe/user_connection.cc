@@ -1,5 +1,6 @@
 #include "coordinator/probe/user_connection.h"
 
+#include <algorithm>
 #include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/beast/core/error.hpp>
@@ -176,6 +177,22 @@ void UserConnection::Finish(Answer answer) {
   // Moved out first: `done` may send the next request.
   const std::function<void(Answer)> done = std::exchange(done_, nullptr);
   done(std::move(answer));
+}
+
+WaitingClient::WaitingClient(net::io_context& io, TrafficSettings checked) : io(io), settings(std::move(checked)) {
+  address.LookUp([] {});
+  io.restart();
+  io.run();
+}
+
+Answer WaitingClient::Get(const std::string& cookies, std::chrono::steady_clock::time_point end) {
+  Answer answer;
+  const auto timeout = std::chrono::steady_clock::now() + absl::ToChronoMilliseconds(settings.timeout);
+  connection.Get(cookies, std::min(end, timeout), [&answer](Answer came) { answer = std::move(came); });
+  io.restart();
+  io.run();
+  connection.Close();
+  return answer;
 }
 
 }  // namespace jettyfleet

@@ -82,6 +82,20 @@ class UserConnection {
   std::function<void(Answer)> done_;
 };
 
+// A client that waits for each answer, on the thread that owns it and `io`. Each request has a connection of its own.
+struct WaitingClient {
+  // Looks the name up.
+  WaitingClient(boost::asio::io_context& io, TrafficSettings checked);
+
+  // Returns after the settings' timeout, or at `end`, at the latest.
+  Answer Get(const std::string& cookies, std::chrono::steady_clock::time_point end);
+
+  boost::asio::io_context& io;
+  TrafficSettings settings;  // only its URL changes, by redirects
+  ServerAddress address{io, settings.url};
+  UserConnection connection{io, address, settings};
+};
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_PROBE_USER_CONNECTION_H_
