@@ -94,6 +94,8 @@ std::string TargetOf(const std::vector<CoordinatorAddress>& addresses) {
 absl::StatusOr<std::shared_ptr<grpc::Channel>> DialCoordinator(
     const std::string& coordinators, const std::shared_ptr<grpc::ChannelCredentials>& credentials,
     grpc::ChannelArguments arguments) {
+  // An http_proxy in the environment is not meant for the fleet.
+  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
   const std::vector<std::string> several = CoordinatorsIn(coordinators);
   // gRPC knows more kinds of names for one alone.
   if (several.size() < 2) {

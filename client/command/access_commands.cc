@@ -26,10 +26,7 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelOfAuthority(const std::str
   const auto credentials = PeerCredentials(
       TlsMaterial{voice->ca_pem, voice->own.certificate_pem, voice->own.key_pem, voice->identity, CertificateInfo()});
   if (!credentials.ok()) return credentials.status();
-  grpc::ChannelArguments arguments;
-  // An http_proxy in the environment is not meant for the fleet.
-  arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
-  return DialCoordinator(coordinator, *credentials, arguments);
+  return DialCoordinator(coordinator, *credentials, {});
 }
 
 // Tells the coordinator the authority's whole list, and who is no longer on it.

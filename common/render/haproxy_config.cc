@@ -9,6 +9,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
+#include "common/description/checks.h"
 #include "common/haproxy/keep_states.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
@@ -67,13 +68,6 @@ bool IsName(const std::string& address) {
 std::string AddressOf(const v1::ClusterDescription& description, const std::string& node) {
   const auto found = description.addresses().find(node);
   return found == description.addresses().end() ? node : found->second;
-}
-
-const v1::ResourceDescription* FindResource(const v1::ClusterDescription& description, const std::string& name) {
-  for (const v1::ResourceDescription& resource : description.resources()) {
-    if (resource.name() == name) return &resource;
-  }
-  return nullptr;
 }
 
 // Whole inside double quotes, as HAProxy reads them.
@@ -244,7 +238,7 @@ absl::StatusOr<std::string> RenderHost(const v1::ClusterDescription& description
   std::string text = Head();
   for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
     if (balancer.host() != host) continue;
-    const v1::ResourceDescription* const resource = FindResource(description, balancer.resource());
+    const v1::ResourceDescription* const resource = ResourceNamed(description, balancer.resource());
     if (resource == nullptr || resource->ports().empty()) {
       return Refused(absl::StrCat("load_balancers.", host, ".resource"), "names no resource that has a port");
     }

@@ -87,13 +87,8 @@ DenyList::View DenyList::Look() {
 void DenyList::Follow() {
   if (path_.empty()) return;
   const FileVersion now = VersionOf(path_);
-  if (read_once_ && now == version_) return;
-  read_once_ = true;
+  if (version_ == now) return;
   version_ = now;
-  Reread();
-}
-
-void DenyList::Reread() {
   const absl::StatusOr<std::string> text = ReadSmallFile(path_, kFileLimitBytes);
   Serials listed;
   const absl::Status read = text.ok() ? ReadLines(*text, &listed) : text.status();

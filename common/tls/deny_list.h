@@ -2,6 +2,7 @@
 #ifndef JETTYFLEET_COMMON_TLS_DENY_LIST_H_
 #define JETTYFLEET_COMMON_TLS_DENY_LIST_H_
 
+#include <optional>
 #include <set>
 #include <string>
 
@@ -50,12 +51,10 @@ class DenyList {
 
  private:
   void Follow() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
-  void Reread() ABSL_EXCLUSIVE_LOCKS_REQUIRED(mutex_);
 
   const std::string path_;
   Mutex mutex_;
-  bool read_once_ ABSL_GUARDED_BY(mutex_) = false;
-  FileVersion version_ ABSL_GUARDED_BY(mutex_);
+  std::optional<FileVersion> version_ ABSL_GUARDED_BY(mutex_);  // that was read last
   View view_ ABSL_GUARDED_BY(mutex_);
 };
 

@@ -94,6 +94,10 @@ class SqliteDatabase {
   // A full disk: kOrdinary is ResourceExhausted, and stays so until the reserve is whole again, so that the space that
   // undo has freed serves undo alone. kUndo gives up the reserve and tries once more.
   absl::Status Write(RecordUse use, const std::function<absl::Status()>& body);
+  // The same with one statement as the body.
+  absl::Status Write(RecordUse use, const char* sql, SqlValues values) {
+    return Write(use, [&] { return Run(sql, values); });
+  }
 
   // Calls `visit` for each row, until it returns false or an error, which is then the result.
   absl::Status Query(const char* sql, SqlValues values,

@@ -67,9 +67,8 @@ bool IsEnd(absl::string_view last_record) {
 
 absl::Status SqliteFleetStore::EnsureIdentity() {
   const std::string uuid = RandomUuid();
-  return database_.Write(RecordUse::kUndo, [&] {
-    return database_.Run("INSERT OR IGNORE INTO identity (only_row, uuid, epoch) VALUES (1, ?, 0)", {uuid});
-  });
+  return database_.Write(RecordUse::kUndo, "INSERT OR IGNORE INTO identity (only_row, uuid, epoch) VALUES (1, ?, 0)",
+                         {uuid});
 }
 
 absl::StatusOr<std::string> SqliteFleetStore::CoordinatorUuid() {
@@ -106,10 +105,8 @@ absl::StatusOr<uint64_t> SqliteFleetStore::EpochFrom(int64_t least) {
 
 absl::Status SqliteFleetStore::StoreDescription(const v1::ClusterDescription& description) {
   if (description.cluster().empty()) return absl::InvalidArgumentError("the description names no cluster");
-  return database_.Write(RecordUse::kOrdinary, [&] {
-    return database_.Run("INSERT OR REPLACE INTO descriptions (cluster, payload) VALUES (?, ?)",
+  return database_.Write(RecordUse::kOrdinary, "INSERT OR REPLACE INTO descriptions (cluster, payload) VALUES (?, ?)",
                          {description.cluster(), SqlBlob{description.SerializeAsString()}});
-  });
 }
 
 absl::StatusOr<std::vector<v1::ClusterDescription>> SqliteFleetStore::Descriptions() {
@@ -168,9 +165,7 @@ absl::Status SqliteNoteStore::Change(const Changes& changes) {
 }
 
 absl::Status SqliteNoteStore::RemoveAll(const std::string& prefix) {
-  return database_.Write(RecordUse::kOrdinary, [&] {
-    return database_.Run("DELETE FROM notes WHERE key >= ? AND key < ?", {prefix, After(prefix)});
-  });
+  return database_.Write(RecordUse::kOrdinary, "DELETE FROM notes WHERE key >= ? AND key < ?", {prefix, After(prefix)});
 }
 
 absl::StatusOr<std::map<std::string, std::string>> SqliteNoteStore::All(const std::string& prefix) {
@@ -201,10 +196,9 @@ absl::Status SqliteHistoryStore::StoreSeconds(const std::string& operation_id,
     return absl::InvalidArgumentError(absl::StrCat("the traffic of operation ", operation_id, " per second has ",
                                                    payload.size(), " bytes; ", kLargestSecondsBytes, " are the limit"));
   }
-  return database_.Write(RecordUse::kOrdinary, [&] {
-    return database_.Run("INSERT OR REPLACE INTO seconds (operation_id, crc32, payload) VALUES (?, ?, ?)",
+  return database_.Write(RecordUse::kOrdinary,
+                         "INSERT OR REPLACE INTO seconds (operation_id, crc32, payload) VALUES (?, ?, ?)",
                          {operation_id, PayloadChecksum(payload), SqlBlob{payload}});
-  });
 }
 
 absl::StatusOr<std::vector<v1::TrafficSecond>> SqliteHistoryStore::FindSeconds(const std::string& operation_id) {
@@ -277,9 +271,8 @@ absl::StatusOr<int> SqliteHistoryStore::RemoveEvents(absl::Time before, int most
   });
   if (!read.ok()) return read;
   if (old == 0) return 0;
-  const absl::Status removed = database_.Write(RecordUse::kOrdinary, [&] {
-    return database_.Run("DELETE FROM records WHERE operation_id = '' AND sequence <= ?", {last_old});
-  });
+  const absl::Status removed = database_.Write(
+      RecordUse::kOrdinary, "DELETE FROM records WHERE operation_id = '' AND sequence <= ?", {last_old});
   if (!removed.ok()) return removed;
   return old;
 }

@@ -21,21 +21,10 @@ constexpr char kState[] = "/var/lib/jettyfleet-notify";
 constexpr std::size_t kLongestNotice = 64 << 10;
 constexpr std::size_t kLongestFile = 256 << 10;
 
-// All that comes until the other side is done.
-std::string ReadNotice() {
-  std::string text;
-  char buffer[4096];
-  ssize_t got = 0;
-  while (text.size() < kLongestNotice && (got = read(STDIN_FILENO, buffer, sizeof buffer)) > 0) {
-    text.append(buffer, static_cast<std::size_t>(got));
-  }
-  return text;
-}
-
-v1::NoticeAnswer Answer(const std::string& text) {
+v1::NoticeAnswer Answer(const absl::StatusOr<std::string>& text) {
   v1::NoticeAnswer answer;
   v1::Notice notice;
-  if (!google::protobuf::util::JsonStringToMessage(text, &notice).ok()) {
+  if (!text.ok() || !google::protobuf::util::JsonStringToMessage(*text, &notice).ok()) {
     answer.set_error("the message received is not a notice");
     return answer;
   }
@@ -64,8 +53,9 @@ int main(int argc, char** argv) {
               << std::endl;
     return version || std::string(argv[1]) == "--help" ? 0 : 2;
   }
+  const v1::NoticeAnswer answer = Answer(ReadDescriptor(STDIN_FILENO, "the notice", kLongestNotice));
   std::string json;
-  if (!google::protobuf::util::MessageToJsonString(Answer(ReadNotice()), &json).ok()) return 1;
+  if (!google::protobuf::util::MessageToJsonString(answer, &json).ok()) return 1;
   std::cout << json << std::flush;
   return 0;
 }
