@@ -114,8 +114,7 @@ bool IsFaultLease(const v1::LeaseFact& lease) { return FaultOf(lease).has_value(
 
 std::vector<const v1::FailureFact*> FailuresOf(const v1::ClusterFact& fact, const v1::ResourceDescription& resource,
                                                const std::string& node) {
-  std::set<std::string> primitives;
-  for (const v1::InstanceFact* const instance : InstancesOf(fact, resource)) primitives.insert(instance->resource());
+  const std::set<std::string> primitives = PrimitivesOf(fact, resource);
   std::vector<const v1::FailureFact*> failures;
   for (const v1::FailureFact& failure : fact.failures()) {
     const bool is_its = primitives.count(PrimitiveOf(failure.resource())) > 0;

@@ -109,6 +109,22 @@ TEST(DisabledProblem, NamesWhatTheClusterCallsIt) {
   EXPECT_THAT(DisabledProblem(view, "shop"), testing::EndsWith("pcs resource enable web-clone"));
 }
 
+TEST(FailuresOf, FindsThoseOfNumberedInstances) {
+  v1::ResourceDescription resource;
+  resource.set_unit("jetty9");
+  v1::ClusterFact fact;
+  v1::InstanceFact* const instance = fact.add_instances();
+  instance->set_resource("web:0");
+  instance->set_agent("systemd:jetty9");
+  for (const char* const failed : {"web:0", "database", "web"}) {
+    v1::FailureFact* const failure = fact.add_failures();
+    failure->set_resource(failed);
+    failure->set_node("a");
+  }
+  EXPECT_THAT(FailuresOf(fact, resource, "a"), testing::ElementsAre(&fact.failures(0), &fact.failures(2)));
+  EXPECT_THAT(FailuresOf(fact, resource, "b"), testing::IsEmpty());
+}
+
 TEST(ServersOfNode, TakesEveryBackendOfEveryBalancer) {
   ClusterView view;
   for (const char* balancer : {"lb-01", "lb-02"}) {
