@@ -2,13 +2,12 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/str_replace.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/plan/cib_values.h"
 #include "coordinator/rolling/fault/fault.h"
 #include "coordinator/rolling/scenario.h"
 
@@ -18,14 +17,6 @@ namespace {
 constexpr absl::Duration kPacemakersStopTimeout = absl::Seconds(20);
 // An operator watches: longer shows nothing more.
 constexpr absl::Duration kLongestStandstill = absl::Seconds(20);
-
-// "100s", "100", "2min" as the CIB has it. Zero: it is none of these.
-absl::Duration ParseTimeout(const std::string& text) {
-  const bool is_plain = !text.empty() && std::all_of(text.begin(), text.end(), absl::ascii_isdigit);
-  const std::string usual = is_plain ? text + "s" : absl::StrReplaceAll(text, {{"min", "m"}, {"sec", "s"}});
-  absl::Duration timeout;
-  return absl::ParseDuration(usual, &timeout) && timeout > absl::ZeroDuration() ? timeout : absl::ZeroDuration();
-}
 
 absl::Duration StandstillFor(const NodeVisit& visit, const v1::ResourceDescription& resource, const Turn& turn) {
   const absl::Duration systemd = FromProto(FaultMeansOf(visit, turn.op)->stop_timeout());
@@ -46,9 +37,8 @@ absl::Duration StopTimeout(const ClusterView& view, const v1::ResourceDescriptio
     if (fact.id() != primitive) continue;
     for (const auto* const operations : {&fact.operations(), &fact.operation_defaults()}) {
       for (const v1::OperationFact& operation : *operations) {
-        const absl::Duration timeout =
-            operation.name() == "stop" ? ParseTimeout(operation.timeout()) : absl::Duration();
-        if (timeout > absl::ZeroDuration()) return timeout;
+        const int64_t timeout = IntervalMilliseconds(operation.timeout());
+        if (operation.name() == "stop" && timeout > 0) return absl::Milliseconds(timeout);
       }
     }
   }
