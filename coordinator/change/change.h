@@ -59,7 +59,6 @@ class ChangeTurn : public Reach {
   // which its answer is found in the input.
   absl::Status Look(const std::string& host, v1::Action action);
   void EndStep(const std::string& step, const std::string& problem);
-  void Traffic(TrafficCommand::Kind kind) { decision_.traffic.push_back({kind, ""}); }
 };
 
 // One kind of change. Driven by Step; it decides nothing anywhere else, and waits by observing.

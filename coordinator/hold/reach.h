@@ -64,6 +64,9 @@ class Reach {
   void Undo(const std::string& host, const std::string& node, const std::string& purpose, const v1::Action& kind,
             absl::Duration timeout);
   void EndAction(const IssuedAction& action, const v1::ActionResult& result, bool unanswered);
+  void Traffic(TrafficCommand::Kind kind, const std::string& window = "") {
+    decision_.traffic.push_back({kind, window});
+  }
 
   enum class Fact { kCluster, kCib, kUnits, kHttp, kLbServers, kNext };
   // Asks `host` for a fact that is older than `age`, and wakes up when it will be. A fact older than `since` is asked

@@ -92,23 +92,21 @@ std::vector<std::string> OutByHand(const ClusterView& view, const v1::ClusterFac
 
 void Plan(Turn* turn) {
   const absl::Time since = std::max(turn->op.began_at, turn->op.resumed_at);
-  const HostView* dc = DcView(turn->view);
-  const v1::ResourceDescription* resource = FindResource(turn->view, turn->op.spec.resource());
-  if (resource == nullptr) {
+  if (turn->resource == nullptr) {
     return turn->Stop(v1::StopRequested::CAUSE_GATE, absl::StrCat("the description of cluster ", turn->view.cluster,
                                                                   " has no resource ", turn->op.spec.resource()));
   }
   turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll, since);
   const absl::Time deadline = since + FromProto(turn->op.spec.gate_deadline());
   turn->WakeAt(deadline);
-  if (dc == nullptr || dc->fresh.cluster < since) {
+  if (turn->dc == nullptr || turn->dc->fresh.cluster < since) {
     if (turn->now >= deadline) turn->Stop(v1::StopRequested::CAUSE_GATE, "there is no DC with quorum now");
     return;
   }
-  const v1::ClusterFact& fact = dc->report.cluster();
-  const std::set<std::string> holders = StartedOn(fact, *resource);
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
+  const std::set<std::string> holders = StartedOn(fact, *turn->resource);
   std::set<std::string> targets(turn->op.spec.nodes().begin(), turn->op.spec.nodes().end());
-  if (TraitsOf(turn->op.spec).aimed_at_dc) targets = {dc->host};
+  if (TraitsOf(turn->op.spec).aimed_at_dc) targets = {turn->dc->host};
   // A drill can wait until everybody is back.
   const std::vector<std::string> by_hand =
       turn->op.spec.has_rollout() ? OutByHand(turn->view, fact) : std::vector<std::string>();
@@ -119,7 +117,8 @@ void Plan(Turn* turn) {
                                    "; 'jettyfleet node back ", node, "' gives it back"));
   }
   if (!turn->op.spec.rollout().catches_up()) {
-    absl::StatusOr<std::set<std::string>> found = NodesToVisit(turn->op.spec, fact, *resource, std::move(targets));
+    absl::StatusOr<std::set<std::string>> found =
+        NodesToVisit(turn->op.spec, fact, *turn->resource, std::move(targets));
     if (!found.ok()) return turn->Stop(v1::StopRequested::CAUSE_GATE, std::string(found.status().message()));
     targets = *std::move(found);
   }
@@ -131,15 +130,14 @@ void Plan(Turn* turn) {
   for (const std::string& node : by_hand) {
     if (std::count(absent.begin(), absent.end(), node) == 0) absent.push_back(node);
   }
-  turn->PlanNodes(VisitingOrder(targets, dc->host, turn->view.coordinator_node),
+  turn->PlanNodes(VisitingOrder(targets, turn->dc->host, turn->view.coordinator_node),
                   std::vector<std::string>(holders.begin(), holders.end()), absent,
                   OthersNow(turn->op.spec, turn->view, fact));
 }
 
 // The order is made anew each time, since the DC may have moved.
 void VisitNext(Turn* turn) {
-  const HostView* dc = DcView(turn->view);
-  if (dc == nullptr || dc->fresh.cluster < std::max(turn->op.resumed_at, turn->op.continued_at)) {
+  if (turn->dc == nullptr || turn->dc->fresh.cluster < std::max(turn->op.resumed_at, turn->op.continued_at)) {
     absl::Time since = std::max(turn->op.resumed_at, turn->op.continued_at);
     for (const NodeVisit& visit : turn->op.visits) since = std::max(since, visit.ended_at);
     since = std::max(since, turn->op.began_at);
@@ -159,13 +157,13 @@ void VisitNext(Turn* turn) {
                       absl::StrCat("a node may take ", absl::FormatDuration(LongestVisit(turn->op.spec)),
                                    ", but the window closes earlier; not drilled: ", absl::StrJoin(left, ", ")));
   }
-  const v1::ResourceDescription* resource = FindResource(turn->view, turn->op.spec.resource());
-  const v1::ClusterFact& fact = dc->report.cluster();
-  const std::set<std::string> holders = resource == nullptr ? std::set<std::string>() : StartedOn(fact, *resource);
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
+  const std::set<std::string> holders =
+      turn->resource == nullptr ? std::set<std::string>() : StartedOn(fact, *turn->resource);
   const std::size_t most = MostAtOnce(turn->op.spec, fact, holders).nodes;
-  if (resource != nullptr) left = WhoComesFirst(turn->op, turn->view, fact, *resource, std::move(left));
+  if (turn->resource != nullptr) left = WhoComesFirst(turn->op, turn->view, fact, *turn->resource, std::move(left));
   for (const std::string& node :
-       NextTogether(turn->op.spec, left, turn->op.visits.size(), most, dc->host, turn->view.coordinator_node)) {
+       NextTogether(turn->op.spec, left, turn->op.visits.size(), most, turn->dc->host, turn->view.coordinator_node)) {
     turn->Enter(node, v1::NODE_STEP_GATE);
   }
 }

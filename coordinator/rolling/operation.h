@@ -3,6 +3,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_OPERATION_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_OPERATION_H_
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -96,6 +97,10 @@ struct Operation : ActBook {
   // Anything but the lock, a look, and archives lying ready, has been asked for.
   bool Touched() const;
   bool Touched(const std::string& node) const;
+  // A step's limit begins anew when the coordinator is back: nobody has looked meanwhile.
+  absl::Time Since(const NodeVisit& visit, v1::NodeStep step) const {
+    return std::max(visit.Entered(step), resumed_at);
+  }
   bool IsAbsent(const std::string& node) const;
   // Every planned node's visit has ended.
   bool AllVisited() const;

@@ -79,8 +79,4 @@ void Turn::Continue(const std::string& by) { Record(by).mutable_operation_contin
 
 void Turn::EndOperation(const v1::OperationEnded& end) { *Record(end.reason()).mutable_operation_ended() = end; }
 
-void Turn::Traffic(TrafficCommand::Kind kind, const std::string& window) {
-  decision_.traffic.push_back({kind, window});
-}
-
 }  // namespace jettyfleet

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/hold/reach.h"
 #include "coordinator/rolling/operation.h"
@@ -40,10 +41,16 @@ struct OperationInput {
 class Turn : public Reach {
  public:
   Turn(const Operation& operation, const ClusterView& view, const OperationInput& input, absl::Time now)
-      : Reach(operation, view, now), op(operation), input(input) {}
+      : Reach(operation, view, now),
+        op(operation),
+        input(input),
+        dc(DcView(view)),
+        resource(FindResource(view, operation.spec.resource())) {}
 
   const Operation& op;
   const OperationInput& input;
+  const HostView* const dc;                       // nullptr: there is none with quorum
+  const v1::ResourceDescription* const resource;  // the operation's own; nullptr: it is not described
 
   void PlanNodes(const std::vector<std::string>& nodes, const std::vector<std::string>& instance_nodes,
                  const std::vector<std::string>& absent_nodes,
@@ -66,8 +73,6 @@ class Turn : public Reach {
   void Pause(const std::string& by);
   void Continue(const std::string& by);
   void EndOperation(const v1::OperationEnded& end);
-
-  void Traffic(TrafficCommand::Kind kind, const std::string& window = "");
 };
 
 }  // namespace jettyfleet

@@ -34,10 +34,9 @@ absl::Time BegunThere(const NodeVisit& visit, const Turn& turn) {
 
 // When everything that was read at `since` or later shows the fault's effect.
 bool SeenBroken(const NodeVisit& visit, const HostView& host, absl::Time since, const Turn& turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  if (resource == nullptr) return false;
+  if (turn.resource == nullptr) return false;
   if (TraitsOf(turn.op.spec).leased_on_node) {
-    return host.fresh.http >= since && HttpHealthy(host, *resource) == v1::ANSWER_NO;
+    return host.fresh.http >= since && HttpHealthy(host, *turn.resource) == v1::ANSWER_NO;
   }
   return host.fresh.units >= since && InstanceHasEnded(visit, turn);
 }
@@ -62,11 +61,10 @@ bool IsSentOnce(const v1::DrillSpec& spec) { return TraitsOf(spec).may_fence && 
 // none that is connected.
 const HostView* ActorFor(const NodeVisit& visit, const Turn& turn) {
   if (!Fences(turn.op.spec)) return ConnectedNode(turn.view, visit.node);
-  const HostView* const dc = DcView(turn.view);
   for (const auto& [name, host] : turn.view.nodes) {
-    if (host.connected && name != visit.node && &host != dc) return &host;
+    if (host.connected && name != visit.node && &host != turn.dc) return &host;
   }
-  return dc != nullptr && dc->host != visit.node ? dc : nullptr;
+  return turn.dc != nullptr && turn.dc->host != visit.node ? turn.dc : nullptr;
 }
 
 // The fault has had its effect, though its answer may be lost.
@@ -84,11 +82,11 @@ bool HasHadItsEffect(const NodeVisit& visit, const HostView* host, absl::Time si
 }  // namespace
 
 bool InstanceHasEnded(const NodeVisit& visit, const Turn& turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
   const HostView* const host = ConnectedNode(turn.view, visit.node);
-  const v1::UnitFact* const unit = resource == nullptr || host == nullptr ? nullptr : UnitOf(*host, *resource);
+  const v1::UnitFact* const unit =
+      turn.resource == nullptr || host == nullptr ? nullptr : UnitOf(*host, *turn.resource);
   if (unit == nullptr) return false;
-  if (UnitActive(*host, *resource) == v1::ANSWER_NO) return true;
+  if (UnitActive(*host, *turn.resource) == v1::ANSWER_NO) return true;
   return unit->has_active_since() && FromProto(unit->active_since()) > BegunThere(visit, turn);
 }
 
@@ -115,40 +113,36 @@ bool HasToBreak(const NodeVisit& visit, Turn* turn) {
 }
 
 void Break(const NodeVisit& visit, Turn* turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* const dc = DcView(turn->view);
   const HostView* const actor = ActorFor(visit, *turn);
-  if (resource == nullptr || dc == nullptr || actor == nullptr) return;
-  if (dc->host == visit.node && !visit.HasReached(v1::NODE_STEP_IS_DC)) {
+  if (turn->resource == nullptr || turn->dc == nullptr || actor == nullptr) return;
+  if (turn->dc->host == visit.node && !visit.HasReached(v1::NODE_STEP_IS_DC)) {
     return turn->Note(visit.node, v1::NODE_STEP_IS_DC);
   }
-  turn->Act(actor->host, visit.node, ActPurpose(turn->op, visit), FaultFor(visit, *resource, *turn),
+  turn->Act(actor->host, visit.node, ActPurpose(turn->op, visit), FaultFor(visit, *turn->resource, *turn),
             Fences(turn->op.spec) ? kFenceActionTimeout : kFaultActionTimeout);
 }
 
 void SeeItBroken(const NodeVisit& visit, Turn* turn) {
   if (TraitsOf(turn->op.spec).may_fence) return SeeNodeLeave(visit, turn);
-  const absl::Time since = std::max(visit.Entered(v1::NODE_STEP_ACT), turn->op.resumed_at);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_ACT);
   const bool leased = TraitsOf(turn->op.spec).leased_on_node;
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  const HostView* const dc = DcView(turn->view);
   for (const auto& [name, node] : turn->view.nodes) {
     if (!node.connected) continue;
     turn->Ask(node, Turn::Fact::kHttp, name == visit.node ? kHttpPoll : kClusterPoll, since);
     if (name == visit.node) turn->Ask(node, Turn::Fact::kUnits, kUnitPoll, since);
   }
-  if (resource == nullptr || host == nullptr || dc == nullptr) return;
+  if (turn->resource == nullptr || host == nullptr || turn->dc == nullptr) return;
   if (!visit.HasReached(v1::NODE_STEP_LEAVE)) {
     if (SeenBroken(visit, *host, since, *turn)) return turn->Note(visit.node, v1::NODE_STEP_LEAVE);
     if (!TraitsOf(turn->op.spec).may_go_unfelt) return;
-    const absl::Time borne = std::max(visit.Entered(v1::NODE_STEP_LEAVE), turn->op.resumed_at) + kBorneAfter;
+    const absl::Time borne = turn->op.Since(visit, v1::NODE_STEP_LEAVE) + kBorneAfter;
     turn->WakeAt(borne);
     if (turn->now >= borne) turn->Enter(visit.node, v1::NODE_STEP_RESTORE, "the application gets along with the fault");
     return;
   }
-  if (CountServing(turn->view, dc->report.cluster(), *resource, {visit.node}, visit.Reached(v1::NODE_STEP_LEAVE)) <
-      static_cast<int>(turn->op.spec.min_serving())) {
+  if (CountServing(turn->view, turn->dc->report.cluster(), *turn->resource, {visit.node},
+                   visit.Reached(v1::NODE_STEP_LEAVE)) < static_cast<int>(turn->op.spec.min_serving())) {
     return;
   }
   // What the cluster ends is over when the cluster says so; what stays in force is held until clients are spared.
@@ -235,13 +229,12 @@ bool HasCleanedUp(const NodeVisit& visit, const Turn& turn) {
 }  // namespace
 
 bool IsKeptOffByFault(const NodeVisit& visit, const Turn& turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  const HostView* const dc = DcView(turn.view);
-  if (!TraitsOf(turn.op.spec).leaves_failure || resource == nullptr || dc == nullptr) return false;
-  const v1::ClusterFact& fact = dc->report.cluster();
-  const bool settled = dc->fresh.cluster >= visit.Entered(v1::NODE_STEP_CLUSTER_START) && fact.idle() == v1::ANSWER_YES;
-  if (!settled || HoldsInstance(fact, *resource, visit.node)) return false;
-  const std::vector<const v1::FailureFact*> failures = FailuresOf(fact, *resource, visit.node);
+  if (!TraitsOf(turn.op.spec).leaves_failure || turn.resource == nullptr || turn.dc == nullptr) return false;
+  const v1::ClusterFact& fact = turn.dc->report.cluster();
+  const bool settled =
+      turn.dc->fresh.cluster >= visit.Entered(v1::NODE_STEP_CLUSTER_START) && fact.idle() == v1::ANSWER_YES;
+  if (!settled || HoldsInstance(fact, *turn.resource, visit.node)) return false;
+  const std::vector<const v1::FailureFact*> failures = FailuresOf(fact, *turn.resource, visit.node);
   // A start that failed has a cause of its own.
   return !failures.empty() && std::all_of(failures.begin(), failures.end(), [](const v1::FailureFact* failure) {
     return failure->operation() == "monitor";
@@ -251,24 +244,21 @@ bool IsKeptOffByFault(const NodeVisit& visit, const Turn& turn) {
 bool CleanUpAfterFault(const NodeVisit& visit, Turn* turn) {
   const ScenarioTraits traits = TraitsOf(turn->op.spec);
   if ((!traits.leaves_failure && !traits.may_fence) || !turn->op.Touched(visit.node)) return true;
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* const dc = DcView(turn->view);
-  if (resource == nullptr || dc == nullptr) return false;
+  if (turn->resource == nullptr || turn->dc == nullptr) return false;
   // Our fault has caused them: the gate let none pass that was there before.
   const std::set<std::string> failed =
-      FailedPrimitives(OurFailures(turn->op.spec, dc->report.cluster(), *resource, visit.node));
+      FailedPrimitives(OurFailures(turn->op.spec, turn->dc->report.cluster(), *turn->resource, visit.node));
   // The cluster has restarted the instance because it found the failure: it was there to be seen, and to be cleaned up.
   if (failed.empty() && !HasCleanedUp(visit, *turn)) {
-    return dc->fresh.cluster >= visit.Entered(v1::NODE_STEP_CLUSTER_IDLE);
+    return turn->dc->fresh.cluster >= visit.Entered(v1::NODE_STEP_CLUSTER_IDLE);
   }
-  return CleanUp(visit, *dc, failed, turn);
+  return CleanUp(visit, *turn->dc, failed, turn);
 }
 
 bool CleanUpFailures(const NodeVisit& visit, Turn* turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* const dc = DcView(turn->view);
-  if (resource == nullptr || dc == nullptr) return false;
-  return CleanUp(visit, *dc, FailedPrimitives(FailuresOf(dc->report.cluster(), *resource, visit.node)), turn);
+  if (turn->resource == nullptr || turn->dc == nullptr) return false;
+  return CleanUp(visit, *turn->dc,
+                 FailedPrimitives(FailuresOf(turn->dc->report.cluster(), *turn->resource, visit.node)), turn);
 }
 
 }  // namespace jettyfleet

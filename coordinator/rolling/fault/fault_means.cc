@@ -128,15 +128,15 @@ bool HasFaultMeans(const NodeVisit& visit, Turn* turn) {
     return false;
   }
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  if (host == nullptr || resource == nullptr) return false;  // the step's deadline bounds the wait
+  if (host == nullptr || turn->resource == nullptr) return false;  // the step's deadline bounds the wait
   const std::string purpose = PurposeOn(turn->op, visit.node, "means");
   if (turn->Pursue(purpose, turn->now, /*seen=*/false, "report whether the fault is possible there") != Goal::kIssue) {
     return false;
   }
   v1::Action action;
-  action.mutable_look_at_fault_means()->set_unit(resource->unit());
-  if (NeedsCloseLook(turn->op.spec)) *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*resource);
+  action.mutable_look_at_fault_means()->set_unit(turn->resource->unit());
+  if (NeedsCloseLook(turn->op.spec))
+    *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*turn->resource);
   turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
   return false;
 }

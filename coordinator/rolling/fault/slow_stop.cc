@@ -53,18 +53,17 @@ bool AwaitsSlowStop(const NodeVisit& visit, const Turn& turn) {
 
 void SlowStop(const NodeVisit& visit, Turn* turn) {
   if (!HasFaultMeans(visit, turn)) return;
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (resource == nullptr || host == nullptr) return;  // the step's deadline bounds the wait
+  if (turn->resource == nullptr || host == nullptr) return;  // the step's deadline bounds the wait
   const std::string purpose = PurposeOn(turn->op, visit.node, "slow-stop");
   // Whether it is in force is told by its answer; one that was lost is asked for again, under the same lease.
   if (turn->Pursue(purpose, turn->now, /*seen=*/false) != Goal::kIssue) return;
   v1::Action action;
   v1::FreezeUnit& freeze = *action.mutable_freeze_unit();
   freeze.set_lease_id(FaultLeaseId(turn->op.id, visit.node));
-  freeze.set_unit(resource->unit());
+  freeze.set_unit(turn->resource->unit());
   freeze.set_while_stopping(true);
-  *freeze.mutable_duration() = ToProto(StandstillFor(visit, *resource, *turn));
+  *freeze.mutable_duration() = ToProto(StandstillFor(visit, *turn->resource, *turn));
   turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
 }
 

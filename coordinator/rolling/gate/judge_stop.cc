@@ -186,11 +186,6 @@ void Earliest(absl::Time at, absl::FunctionRef<std::string()> what, Deadline* de
   if (deadline->now >= at) deadline->what = what();
 }
 
-// A step's limit begins anew when the coordinator is back: nobody has looked meanwhile.
-absl::Time Since(const Operation& op, const NodeVisit& visit, v1::NodeStep step) {
-  return std::max(visit.Entered(step), op.resumed_at);
-}
-
 bool AwaitsCheck(const Operation& op, const ClusterView& view, const NodeVisit& visit) {
   const std::vector<HeldServer> servers = ServersToHold(op, view, visit);
   return std::any_of(servers.begin(), servers.end(), [](const HeldServer& server) {
@@ -203,7 +198,7 @@ bool AwaitsCheck(const Operation& op, const ClusterView& view, const NodeVisit& 
 
 // What HAProxy needs until its next checks is no part of the step.
 absl::Time ReturnDeadline(const Operation& op, const ClusterView& view, const NodeVisit& visit) {
-  const absl::Time usual = Since(op, visit, v1::NODE_STEP_RESTORE) + FromProto(op.spec.step_deadline());
+  const absl::Time usual = op.Since(visit, v1::NODE_STEP_RESTORE) + FromProto(op.spec.step_deadline());
   const absl::Time asked = visit.Entered(v1::NODE_STEP_LB_READY);
   if (asked == absl::InfinitePast()) return usual;
   if (visit.HasReached(v1::NODE_STEP_LB_READY)) return usual + (visit.Reached(v1::NODE_STEP_LB_READY) - asked);
@@ -241,14 +236,14 @@ Deadline DeadlineOf(const Operation& op, const ClusterView& view, const NodeVisi
   switch (visit.step) {
     case v1::NODE_STEP_DRAIN:
       Earliest(
-          Since(op, visit, v1::NODE_STEP_DRAIN) + FromProto(op.spec.drain_deadline()) +
-              NoticedWithin(view, visit.node) + step,
+          op.Since(visit, v1::NODE_STEP_DRAIN) + FromProto(op.spec.drain_deadline()) + NoticedWithin(view, visit.node) +
+              step,
           [] { return std::string("the load balancers did not report its servers in drain in time"); }, &deadline);
       break;
     case v1::NODE_STEP_MAINT:
       if (visit.HasReached(v1::NODE_STEP_MAINT)) break;  // it waits for those along with it
       Earliest(
-          Since(op, visit, v1::NODE_STEP_MAINT) + step,
+          op.Since(visit, v1::NODE_STEP_MAINT) + step,
           [] { return std::string("the load balancers did not report its servers in maintenance in time"); },
           &deadline);
       break;
@@ -261,7 +256,7 @@ Deadline DeadlineOf(const Operation& op, const ClusterView& view, const NodeVisi
         return deadline;  // what keeps it out is renewed, or is nothing to a host on which the cluster is stopped
       }
       Earliest(
-          Since(op, visit, op.spec.rollout().catches_up() ? v1::NODE_STEP_LEAVE : v1::NODE_STEP_ACT) + step,
+          op.Since(visit, op.spec.rollout().catches_up() ? v1::NODE_STEP_LEAVE : v1::NODE_STEP_ACT) + step,
           [&] {
             const std::string still_there = StillThere(op, view, visit);
             return op.spec.rollout().catches_up()

@@ -92,16 +92,14 @@ bool IsHeldBack(const Operation& operation, const ClusterView& view, const std::
 }
 
 void WaitToCatchUp(const NodeVisit& visit, Turn* turn) {
-  const absl::Time since = std::max(visit.Entered(v1::NODE_STEP_GATE), turn->op.resumed_at);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_GATE);
   turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll, since);
-  const HostView* const dc = DcView(turn->view);
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (dc != nullptr) turn->Ask(*dc, Turn::Fact::kCib, kGatePoll, since);
+  if (turn->dc != nullptr) turn->Ask(*turn->dc, Turn::Fact::kCib, kGatePoll, since);
   if (host != nullptr) turn->Ask(*host, Turn::Fact::kUnits, kGatePoll, since);
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  const bool seen = resource != nullptr && dc != nullptr && host != nullptr && host->fresh.units >= since;
-  const v1::ClusterNodeFact* const member = seen ? FindMember(dc->report.cluster().nodes(), visit.node) : nullptr;
-  if (member != nullptr && IsWhole(*member) && IsDown(host, dc->report.cluster(), *resource, visit.node) &&
+  const bool seen = turn->resource != nullptr && turn->dc != nullptr && host != nullptr && host->fresh.units >= since;
+  const v1::ClusterNodeFact* const member = seen ? FindMember(turn->dc->report.cluster().nodes(), visit.node) : nullptr;
+  if (member != nullptr && IsWhole(*member) && IsDown(host, turn->dc->report.cluster(), *turn->resource, visit.node) &&
       IsHeldBack(turn->op, turn->view, visit.node, since)) {
     return turn->Enter(visit.node, v1::NODE_STEP_LEAVE, "it may not serve, and its instance is stopped");
   }

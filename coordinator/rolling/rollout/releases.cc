@@ -62,7 +62,7 @@ struct Pursuit {
 
 // `wanted` counts for the first attempt; what was asked for once is what is looked for.
 Pursuit Pursue(const std::string& purpose, const std::string& node, v1::MarkReleases wanted, Turn* turn) {
-  const HostView* const dc = DcView(turn->view);
+  const HostView* const dc = turn->dc;
   if (dc == nullptr) {
     turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll);
     return {};
@@ -128,30 +128,29 @@ std::string ReleaseNow(const std::string& node, const v1::ReleaseRuleFact* rule,
   return found.empty() && nothing_lay_there ? ContentFor(operation.spec, node, part.target) : found;
 }
 
-v1::MarkReleases Start(const HostView& dc, const Turn& turn, const Part& part) {
+v1::MarkReleases Start(const Turn& turn, const Part& part) {
   v1::MarkReleases marks;
   marks.set_mark(MarkOf(turn.view.description, turn.op.spec.resource(), part.target));
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  if (resource != nullptr) marks.set_clone(CloneOf(dc.report.cluster(), *resource));
+  if (turn.resource != nullptr) marks.set_clone(CloneOf(turn.dc->report.cluster(), *turn.resource));
   return marks;
 }
 
-v1::MarkReleases Admission(const HostView& dc, const Turn& turn, const Part& part) {
-  v1::MarkReleases marks = Start(dc, turn, part);
-  const v1::ReleaseRuleFact* const rule = FindReleaseRule(dc, marks.mark());
+v1::MarkReleases Admission(const Turn& turn, const Part& part) {
+  v1::MarkReleases marks = Start(turn, part);
+  const v1::ReleaseRuleFact* const rule = FindReleaseRule(*turn.dc, marks.mark());
   for (const std::string& node : turn.op.nodes) Allow(ContentFor(turn.op.spec, node, part.target), &marks);
   std::set<std::string> holders(turn.op.instance_nodes.begin(), turn.op.instance_nodes.end());
   // Those that are to be mended may be down at this moment only.
   for (const std::string& node : turn.op.nodes) {
     if (!turn.op.IsAbsent(node)) holders.insert(node);
   }
-  for (const v1::ClusterNodeFact& node : dc.report.cluster().nodes()) {
+  for (const v1::ClusterNodeFact& node : turn.dc->report.cluster().nodes()) {
     v1::NodeMark* const marked = marks.add_nodes();
     marked->set_node(node.name());
     if (holders.count(node.name()) == 0) {
       // Whoever holds none might take one over, with an archive that nobody has looked at. But where instances die one
       // may be down at this moment only, and be started again before this is written.
-      if (!Mends(turn.op) || rule == nullptr || IsAway(dc.report.cluster(), node.name())) continue;
+      if (!Mends(turn.op) || rule == nullptr || IsAway(turn.dc->report.cluster(), node.name())) continue;
       marked->set_release(ReleaseOfNode(*rule, node.name()));
       Allow(marked->release(), &marks);
       continue;
@@ -163,9 +162,9 @@ v1::MarkReleases Admission(const HostView& dc, const Turn& turn, const Part& par
 }
 
 // What the nodes that hold instances carry, the rollout's own first. Nothing where somebody has taken the rule away.
-v1::MarkReleases Seal(const HostView& dc, const Turn& turn, const Part& part) {
-  v1::MarkReleases marks = Start(dc, turn, part);
-  const v1::ReleaseRuleFact* const rule = FindReleaseRule(dc, marks.mark());
+v1::MarkReleases Seal(const Turn& turn, const Part& part) {
+  v1::MarkReleases marks = Start(turn, part);
+  const v1::ReleaseRuleFact* const rule = FindReleaseRule(*turn.dc, marks.mark());
   if (rule == nullptr) return marks;
   for (const std::string& node : turn.op.nodes) {
     if (!IsInPlace(turn.op, node)) continue;
@@ -180,19 +179,19 @@ v1::MarkReleases Seal(const HostView& dc, const Turn& turn, const Part& part) {
     for (const std::string& node : turn.op.nodes) Allow(ContentFor(turn.op.spec, node, part.target), &marks);
   }
   // Where nodes were mended, whoever could not be and is down now is brought up to date when it is back.
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  const bool any_mended = Mends(turn.op) && !marks.allowed().empty() && resource != nullptr;
+  const bool any_mended = Mends(turn.op) && !marks.allowed().empty() && turn.resource != nullptr;
   std::vector<std::string> others = turn.op.instance_nodes;
   others.insert(others.end(), turn.op.nodes.begin(), turn.op.nodes.end());
   for (const std::string& node : others) {
-    if (IsInPlace(turn.op, node) || (any_mended && !HoldsInstance(dc.report.cluster(), *resource, node))) continue;
+    if (IsInPlace(turn.op, node) || (any_mended && !HoldsInstance(turn.dc->report.cluster(), *turn.resource, node)))
+      continue;
     Allow(ReleaseOfNode(*rule, node), &marks);
   }
   return marks;
 }
 
-v1::MarkReleases MarkOne(const HostView& dc, const Turn& turn, const Part& part, const std::string& node) {
-  v1::MarkReleases marks = Start(dc, turn, part);
+v1::MarkReleases MarkOne(const Turn& turn, const Part& part, const std::string& node) {
+  v1::MarkReleases marks = Start(turn, part);
   v1::NodeMark* const marked = marks.add_nodes();
   marked->set_node(node);
   marked->set_release(ContentFor(turn.op.spec, node, part.target));
@@ -220,6 +219,19 @@ v1::MarkReleases OfAllParts(const v1::RolloutSpec& rollout, const Make& make) {
   return others;
 }
 
+// True when the CIB says what `make` does. Stops the operation, and names `what`, when it cannot be written.
+template <typename Make>
+bool IsWritten(const std::string& what, const std::string& purpose, const std::string& node, const Make& make,
+               Turn* turn) {
+  v1::MarkReleases marks = turn->dc == nullptr ? v1::MarkReleases() : OfAllParts(turn->op.spec.rollout(), make);
+  const Pursuit pursuit = Pursue(purpose, node, std::move(marks), turn);
+  if (!pursuit.failed.empty()) {
+    turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
+               absl::StrCat(what, " cannot be written to the CIB: ", pursuit.failed));
+  }
+  return pursuit.done;
+}
+
 // When the last change of who may serve had been answered, or the CIB has to be read anew anyway.
 absl::Time LastWritten(const Operation& operation) {
   absl::Time written = operation.resumed_at;
@@ -239,7 +251,7 @@ bool IsFollowed(const IssuedAction& action, const Operation& operation) {
 
 // Removes the rules of what nodes have by themselves again. True when they are gone, or stay for good.
 bool OwnReleased(Turn* turn) {
-  const HostView* const dc = DcView(turn->view);
+  const HostView* const dc = turn->dc;
   for (const v1::RolloutPart& part : PartsOf(turn->op.spec.rollout())) {
     if (!IsNodesOwn(turn->op.spec.rollout(), part)) continue;
     if (dc == nullptr) return false;
@@ -285,34 +297,14 @@ bool MaySealAfterStop(const Operation& operation) {
 bool ReleasesAdmitted(Turn* turn) {
   // What was admitted is changed node by node from the first visit on.
   if (!ChangesArchive(turn->op.spec) || turn->op.spec.rollout().catches_up() || !turn->op.visits.empty()) return true;
-  const HostView* const dc = DcView(turn->view);
-  v1::MarkReleases marks;
-  if (dc != nullptr) {
-    marks = OfAllParts(turn->op.spec.rollout(), [&](const Part& part) { return Admission(*dc, *turn, part); });
-  }
-  const Pursuit pursuit = Pursue(AdmitPurpose(turn->op), "", std::move(marks), turn);
-  if (!pursuit.failed.empty()) {
-    turn->Stop(
-        v1::StopRequested::CAUSE_ACTION_FAILED,
-        absl::StrCat("the rule that controls which release may serve cannot be written to the CIB: ", pursuit.failed));
-  }
-  return pursuit.done;
+  const auto make = [turn](const Part& part) { return Admission(*turn, part); };
+  return IsWritten("the rule that controls which release may serve", AdmitPurpose(turn->op), "", make, turn);
 }
 
 bool ReleaseMarked(const NodeVisit& visit, Turn* turn) {
   if (!ChangesArchive(turn->op.spec)) return true;
-  const HostView* const dc = DcView(turn->view);
-  v1::MarkReleases marks;
-  if (dc != nullptr) {
-    marks =
-        OfAllParts(turn->op.spec.rollout(), [&](const Part& part) { return MarkOne(*dc, *turn, part, visit.node); });
-  }
-  const Pursuit pursuit = Pursue(PurposeOn(turn->op, visit.node, "release"), visit.node, std::move(marks), turn);
-  if (!pursuit.failed.empty()) {
-    turn->Stop(v1::StopRequested::CAUSE_ACTION_FAILED,
-               absl::StrCat("the release of ", visit.node, " cannot be written to the CIB: ", pursuit.failed));
-  }
-  return pursuit.done;
+  const auto make = [&](const Part& part) { return MarkOne(*turn, part, visit.node); };
+  return IsWritten("the release of " + visit.node, PurposeOn(turn->op, visit.node, "release"), visit.node, make, turn);
 }
 
 bool ReleasesSealed(Turn* turn) {
@@ -329,14 +321,13 @@ bool ReleasesSealed(Turn* turn) {
   turn->WakeAt(deadline);
   if (turn->now >= deadline) return true;
   if (last == nullptr && !turn->op.stop.has_value() && !OwnReleased(turn)) return false;
-  const HostView* const dc = DcView(turn->view);
   v1::MarkReleases seal;
-  if (last == nullptr && dc != nullptr) {
+  if (last == nullptr && turn->dc != nullptr) {
     // What the nodes carry is read from the CIB, and it was written a moment ago.
     const absl::Time written = LastWritten(turn->op);
-    turn->Ask(*dc, Turn::Fact::kCib, kClusterPoll, written);
-    if (dc->fresh.cib < written) return false;
-    seal = OfAllParts(turn->op.spec.rollout(), [&](const Part& part) { return Seal(*dc, *turn, part); });
+    turn->Ask(*turn->dc, Turn::Fact::kCib, kClusterPoll, written);
+    if (turn->dc->fresh.cib < written) return false;
+    seal = OfAllParts(turn->op.spec.rollout(), [&](const Part& part) { return Seal(*turn, part); });
     const bool is_own = IsNodesOwn(turn->op.spec.rollout(), PartsOf(turn->op.spec.rollout()).front());
     if (seal.allowed().empty() && (turn->op.stop.has_value() || is_own)) return true;
     if (seal.allowed().empty()) {

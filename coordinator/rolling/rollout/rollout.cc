@@ -114,15 +114,14 @@ std::optional<absl::Time> HeldUntil(const NodeVisit& visit, Turn* turn) {
     return hold == nullptr ? std::nullopt : std::make_optional(hold->earliest_end - kClockTolerance);
   }
   // The cluster's rule has no end, and nobody but us, who hold the lock, changes it.
-  const absl::Time since = std::max(visit.Entered(v1::NODE_STEP_GATE), turn->op.resumed_at);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_GATE);
   if (!IsHeldBack(turn->op, turn->view, visit.node, since)) return std::nullopt;
   return turn->now + kSwitchTimeout + kSwitchReserve;
 }
 
 void Switch(const NodeVisit& visit, const std::string& purpose, Turn* turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
   const std::optional<absl::Time> held_until = HeldUntil(visit, turn);
-  if (resource == nullptr || !held_until.has_value()) return;  // the step's deadline bounds the wait
+  if (turn->resource == nullptr || !held_until.has_value()) return;  // the step's deadline bounds the wait
   const absl::Time before = *held_until - kSwitchReserve;
   if (turn->now + kShortestSwitch >= before) {
     return turn->Stop(
@@ -133,7 +132,7 @@ void Switch(const NodeVisit& visit, const std::string& purpose, Turn* turn) {
   v1::SwitchArchive* const change = action.mutable_switch_archive();
   change->set_target(turn->op.spec.rollout().target());
   change->set_sha256(ContentFor(turn->op.spec, visit.node));
-  change->set_unit(resource->unit());
+  change->set_unit(turn->resource->unit());
   *change->mutable_before() = ToProto(before);
   for (const v1::RolloutPart& part : turn->op.spec.rollout().also()) {
     const std::string content = ContentFor(turn->op.spec, visit.node, part.target());
@@ -166,11 +165,11 @@ std::vector<const NodeVisit*> VisitedLast(const Operation& operation) {
 
 // What has not been looked at since is not held against it.
 bool AnswersAsDescribed(const NodeVisit& visit, const Turn& turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
   const HostView* const host = ConnectedNode(turn.view, visit.node);
-  const bool looked = resource != nullptr && host != nullptr && host->fresh.http >= WatchedSince(turn.op);
+  const bool looked = turn.resource != nullptr && host != nullptr && host->fresh.http >= WatchedSince(turn.op);
   if (!looked || !visit.instance_went_to.empty()) return true;
-  return HttpHealthy(*host, *resource) != v1::ANSWER_NO && ServesRelease(turn.op, *resource, *host) != v1::ANSWER_NO;
+  return HttpHealthy(*host, *turn.resource) != v1::ANSWER_NO &&
+         ServesRelease(turn.op, *turn.resource, *host) != v1::ANSWER_NO;
 }
 
 }  // namespace

@@ -66,13 +66,12 @@ bool OneAtATime(const Operation& op, const v1::ClusterFact& fact) {
 Choice Choose(const NodeVisit& visit, const v1::ResourceDescription& resource, absl::Time since, Turn* turn) {
   const Operation& op = turn->op;
   Choice choice;
-  const HostView* const dc = DcView(turn->view);
   const absl::Time settled = since + PatienceWithOthers(op.spec);
   // Whoever does not answer holds up nobody's mending.
-  choice.is_seen =
-      dc != nullptr && dc->fresh.cluster >= since && (IsSeen(turn->view, resource, since) || turn->now >= settled);
+  choice.is_seen = turn->dc != nullptr && turn->dc->fresh.cluster >= since &&
+                   (IsSeen(turn->view, resource, since) || turn->now >= settled);
   if (!choice.is_seen) return choice;
-  const v1::ClusterFact& fact = dc->report.cluster();
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
   std::set<std::string> sick;
   std::map<std::string, std::string> unclear;
   for (const std::string& node : op.nodes) {
@@ -143,13 +142,12 @@ std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterVie
 bool SickComeFirst(const NodeVisit& visit, Turn* turn) {
   const Operation& op = turn->op;
   const std::vector<const NodeVisit*> together = op.UnderWay();
-  const v1::ResourceDescription* const resource = FindResource(turn->view, op.spec.resource());
-  const bool chooses = MayMend(op.spec) && op.spec.rollout().rolls_back().empty() && resource != nullptr &&
+  const bool chooses = MayMend(op.spec) && op.spec.rollout().rolls_back().empty() && turn->resource != nullptr &&
                        std::all_of(together.begin(), together.end(),
                                    [](const NodeVisit* one) { return one->step == v1::NODE_STEP_GATE; });
   if (!chooses) return false;
-  const absl::Time since = std::max(visit.Entered(v1::NODE_STEP_GATE), op.resumed_at);
-  const Choice choice = Choose(visit, *resource, since, turn);
+  const absl::Time since = op.Since(visit, v1::NODE_STEP_GATE);
+  const Choice choice = Choose(visit, *turn->resource, since, turn);
   if (!choice.is_seen) return false;  // the gate asks for it
   if (choice.awaits_settling) return true;
   const auto is_as_chosen = [&choice](const NodeVisit* one) {
@@ -173,11 +171,11 @@ bool SickComeFirst(const NodeVisit& visit, Turn* turn) {
 }
 
 bool JudgeLeftOut(Turn* turn) {
-  const HostView* const dc = DcView(turn->view);
   if (!Mends(turn->op)) return true;
   std::vector<std::string> left;
   for (const NodeVisit& visit : turn->op.visits) {
-    const bool is_away = ChangesArchive(turn->op.spec) && dc != nullptr && IsAway(dc->report.cluster(), visit.node);
+    const bool is_away =
+        ChangesArchive(turn->op.spec) && turn->dc != nullptr && IsAway(turn->dc->report.cluster(), visit.node);
     if (visit.report.problem().empty() || IsInPlace(turn->op, visit.node) || is_away) continue;
     left.push_back(absl::StrCat(visit.node, " (", visit.report.problem(), ")"));
   }

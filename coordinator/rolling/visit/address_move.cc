@@ -193,12 +193,11 @@ std::vector<LeavingAddress> LeavingAddresses(const ClusterView& view, const v1::
 
 bool MoveAddresses(const NodeVisit& visit, Turn* turn) {
   if (visit.HasReached(v1::NODE_STEP_ADDRESS_MOVED)) return true;
-  const HostView* const dc = DcView(turn->view);
+  const HostView* const dc = turn->dc;
   if (dc == nullptr) return false;  // the step's deadline bounds the wait
   const std::vector<Rule> rules = RulesFor(visit, *dc, *turn);
   if (rules.empty()) return true;
-  const absl::Time deadline =
-      std::max(visit.Entered(v1::NODE_STEP_DRAIN), turn->op.resumed_at) + FromProto(turn->op.spec.step_deadline());
+  const absl::Time deadline = turn->op.Since(visit, v1::NODE_STEP_DRAIN) + FromProto(turn->op.spec.step_deadline());
   absl::Time since = turn->op.resumed_at;
   bool all = true;
   for (const Rule& rule : rules) {
@@ -228,7 +227,6 @@ bool MoveAddresses(const NodeVisit& visit, Turn* turn) {
 }
 
 bool RestsWithAddresses(const NodeVisit& visit, const Turn& turn) {
-  const HostView* const dc = DcView(turn.view);
   absl::Time freed = absl::InfinitePast();
   for (const Lease& lease : LeasesOf(turn.op)) {
     if (lease.of_address && lease.node == visit.node && !lease.undos.empty()) {
@@ -236,7 +234,7 @@ bool RestsWithAddresses(const NodeVisit& visit, const Turn& turn) {
     }
   }
   if (freed == absl::InfinitePast()) return true;
-  return dc != nullptr && dc->fresh.cluster >= freed && dc->report.cluster().idle() == v1::ANSWER_YES;
+  return turn.dc != nullptr && turn.dc->fresh.cluster >= freed && turn.dc->report.cluster().idle() == v1::ANSWER_YES;
 }
 
 }  // namespace jettyfleet

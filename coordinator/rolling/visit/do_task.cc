@@ -71,9 +71,8 @@ void RenewLeases(const NodeVisit& visit, Turn* turn) {
     if (!IsRenewalDue(purpose, visit.Entered(v1::NODE_STEP_MAINT), turn)) continue;
     HoldServer(visit.node, server, purpose, v1::LbServerFact::ADMIN_STATE_MAINT, turn);
   }
-  const HostView* const dc = DcView(turn->view);
   const std::string purpose = PurposeOn(turn->op, visit.node, "renew-standby");
-  if (dc == nullptr || ended.contains(CibLeaseId(turn->op.id, visit.node))) return;
+  if (turn->dc == nullptr || ended.contains(CibLeaseId(turn->op.id, visit.node))) return;
   if (!IsRenewalDue(purpose, visit.Entered(v1::NODE_STEP_ACT), turn)) return;
   v1::Action action;
   v1::StandbyNode* const standby = action.mutable_standby_node();
@@ -82,7 +81,7 @@ void RenewLeases(const NodeVisit& visit, Turn* turn) {
   standby->set_renews(true);
   *standby->mutable_duration() = turn->op.spec.lease();
   standby->set_ends_in_silence(EndsInSilence(turn->op.spec));
-  turn->Act(dc->host, visit.node, purpose, action, kCibActionTimeout);
+  turn->Act(turn->dc->host, visit.node, purpose, action, kCibActionTimeout);
 }
 
 // For the report's picture of the night.
@@ -128,9 +127,8 @@ const IssuedAction* PlanOf(const std::string& node, absl::Time since, Turn* turn
 
 // Nobody fences it once the others have seen it go.
 bool HasLeftMembership(const NodeVisit& visit, Turn* turn) {
-  const HostView* const dc = DcView(turn->view);
-  if (dc == nullptr || dc->host == visit.node) return false;
-  turn->Ask(*dc, Turn::Fact::kCluster, kClusterPoll, turn->op.resumed_at);
+  if (turn->dc == nullptr || turn->dc->host == visit.node) return false;
+  turn->Ask(*turn->dc, Turn::Fact::kCluster, kClusterPoll, turn->op.resumed_at);
   return NodeIsGone(visit, turn->view, turn->op.resumed_at);
 }
 
@@ -168,7 +166,7 @@ bool TasksPlanned(Turn* turn) {
 bool TaskWanted(const NodeVisit& visit, Turn* turn) {
   if (!HasTask(turn->op.spec) || IsByHand(turn->op.spec)) return true;
   const v1::TaskSpec& task = turn->op.spec.rollout().task();
-  const absl::Time since = std::max(visit.Entered(v1::NODE_STEP_GATE), turn->op.resumed_at);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_GATE);
   const IssuedAction* const last = PlanOf(visit.node, since, turn);
   if (last == nullptr) return false;
   if (!last->Answered(v1::ActionResult::OUTCOME_DONE)) {

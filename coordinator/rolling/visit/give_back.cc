@@ -31,7 +31,7 @@ constexpr v1::NodeStep kReturnSteps[] = {
 // Facts of the node's return have to be read after this: its restoration began then, and an instance that was never
 // seen to leave might still be on its way out when the restoration is done.
 absl::Time ReturnSince(const NodeVisit& visit, const Turn& turn) {
-  absl::Time since = std::max(visit.Entered(v1::NODE_STEP_RESTORE), turn.op.resumed_at);
+  absl::Time since = turn.op.Since(visit, v1::NODE_STEP_RESTORE);
   if (visit.HasReached(v1::NODE_STEP_LEAVE)) return since;
   return std::max(since, visit.Entered(v1::NODE_STEP_CLUSTER_START));
 }
@@ -54,8 +54,8 @@ bool EndedByCluster(const Turn& turn) { return TraitsOf(turn.op.spec).leaves_fai
 // Notes what is seen of the node's return. Each milestone is noted when it is seen, but not before those that it rests
 // on, since a fact from before the restoration would otherwise count.
 void NoteReturn(const NodeVisit& visit, Turn* turn) {
-  const v1::ResourceDescription* resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* dc = DcView(turn->view);
+  const v1::ResourceDescription* resource = turn->resource;
+  const HostView* dc = turn->dc;
   const HostView* host = ConnectedNode(turn->view, visit.node);
   if (resource == nullptr) return;
   const absl::Time since = ReturnSince(visit, *turn);
@@ -123,10 +123,9 @@ void AskForReturn(const NodeVisit& visit, Turn* turn) {
   const bool counts = visit.step == v1::NODE_STEP_CLUSTER_IDLE ||
                       (visit.step == v1::NODE_STEP_LB_READY && visit.HasReached(v1::NODE_STEP_HTTP_READY));
   const absl::Time counted_since = CountedSince(visit, *turn);
-  const HostView* dc = DcView(turn->view);
   const HostView* host = ConnectedNode(turn->view, visit.node);
   for (const auto& [name, node] : turn->view.nodes) {
-    if (node.connected && (dc == nullptr || dc == &node)) {
+    if (node.connected && (turn->dc == nullptr || turn->dc == &node)) {
       turn->Ask(node, Turn::Fact::kCluster, kClusterPoll, counts ? counted_since : since);
     }
     if (node.connected && counts) turn->Ask(node, Turn::Fact::kHttp, kClusterPoll, counted_since);
@@ -252,12 +251,11 @@ bool BringOthersBack(const NodeVisit& visit, Turn* turn) {
 bool AsManyAsBefore(const NodeVisit& visit, const Turn& turn) {
   // How many there were before says nothing where they died.
   if (Mends(turn.op, visit.node)) return true;
-  const HostView* const dc = DcView(turn.view);
   const absl::Time since = CountedSince(visit, turn);
   const std::vector<Application> applications = ApplicationsOf(turn.op, turn.view);
-  return !applications.empty() && dc != nullptr && dc->fresh.cluster >= since &&
+  return !applications.empty() && turn.dc != nullptr && turn.dc->fresh.cluster >= since &&
          std::all_of(applications.begin(), applications.end(), [&](const Application& application) {
-           return CountServing(turn.view, dc->report.cluster(), *application.resource, /*except=*/{}, since) ==
+           return CountServing(turn.view, turn.dc->report.cluster(), *application.resource, /*except=*/{}, since) ==
                   static_cast<int>(application.holders.size());
          });
 }
@@ -277,10 +275,8 @@ v1::NodeStep NextReturnStep(const NodeVisit& visit, v1::NodeStep step, const Tur
 
 // What was rolled out has made Pacemaker's actions fail on the node since it was given back, and a rollback follows.
 bool DiesThere(const NodeVisit& visit, const Turn& turn) {
-  const HostView* const dc = DcView(turn.view);
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  if (!MayBeLeftForRollback(turn.op, visit) || dc == nullptr || resource == nullptr) return false;
-  return !FailuresOf(dc->report.cluster(), *resource, visit.node).empty();
+  if (!MayBeLeftForRollback(turn.op, visit) || turn.dc == nullptr || turn.resource == nullptr) return false;
+  return !FailuresOf(turn.dc->report.cluster(), *turn.resource, visit.node).empty();
 }
 
 // Renews what keeps clients away from the node, once. True when no answer is awaited: an agent that gives none has kept
@@ -402,16 +398,15 @@ void BeginAnew(const NodeVisit& visit, Turn* turn) {
     if (is_undone && lease.LastUndo()->ended) since = std::max(since, lease.LastUndo()->ended_at);
   }
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  if (host == nullptr || resource == nullptr) return;  // the step's deadline bounds the wait
+  if (host == nullptr || turn->resource == nullptr) return;  // the step's deadline bounds the wait
   if (visit.health != v1::NODE_HEALTH_SICK) {
     turn->Ask(*host, Turn::Fact::kHttp, kHttpPoll, since);
-    const bool serves = host->fresh.http >= since && HttpHealthy(*host, *resource) == v1::ANSWER_YES;
+    const bool serves = host->fresh.http >= since && HttpHealthy(*host, *turn->resource) == v1::ANSWER_YES;
     if (!serves && HadInstance(turn->op, visit)) return;
     for (const Application& application : ApplicationsOn(turn->op, turn->view, visit)) {
       if (!BackInRotation(visit, application, turn)) return;
     }
-  } else if (!SettleServers(ServerLeases(visit, *turn), turn) || AwaitsVerdict(visit, *resource, since, turn)) {
+  } else if (!SettleServers(ServerLeases(visit, *turn), turn) || AwaitsVerdict(visit, *turn->resource, since, turn)) {
     return;
   }
   if (PursueAddressUndo(visit.node, turn) && !turn->wrote()) turn->Enter(visit.node, v1::NODE_STEP_WAITING, why);

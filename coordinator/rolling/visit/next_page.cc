@@ -35,7 +35,7 @@ bool MayNextLeave(const NodeVisit& visit, Turn* turn) {
   // Others are still to be mended, and their clients wait.
   if (IsBroken(turn->op, turn->view)) return true;
   const bool goes_back = !turn->op.spec.rollout().rolls_back().empty();
-  const absl::Time began = std::max(visit.Entered(v1::NODE_STEP_NEXT), turn->op.resumed_at);
+  const absl::Time began = turn->op.Since(visit, v1::NODE_STEP_NEXT);
   const HostView unheard;
   bool may = true;
   for (const Application& application : ApplicationsOn(turn->op, turn->view, visit)) {

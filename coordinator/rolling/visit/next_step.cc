@@ -30,10 +30,8 @@ bool IsKeptOut(const NodeVisit& visit, const Turn& turn) {
 // Nobody is there whom a drain would spare.
 bool HasNoClients(const NodeVisit& visit, const Turn& turn) {
   if (turn.op.spec.rollout().rolls_back().empty()) return visit.health == v1::NODE_HEALTH_SICK;
-  const HostView* const dc = DcView(turn.view);
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  return Mends(turn.op) && dc != nullptr && resource != nullptr &&
-         !TakesClients(turn.view, dc->report.cluster(), *resource, visit.node, absl::InfinitePast());
+  return Mends(turn.op) && turn.dc != nullptr && turn.resource != nullptr &&
+         !TakesClients(turn.view, turn.dc->report.cluster(), *turn.resource, visit.node, absl::InfinitePast());
 }
 
 void BeginToLeave(const NodeVisit& visit, Turn* turn) {

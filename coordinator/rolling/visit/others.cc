@@ -90,10 +90,10 @@ std::string WhyNotJudged(const Operation& operation, const ClusterView& view, co
 
 bool SeeOthersLeave(const NodeVisit& visit, absl::Time since, Turn* turn) {
   if (!TakesWholeNodes(turn->op.spec)) return true;
-  const HostView* const dc = DcView(turn->view);
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (dc == nullptr || host == nullptr || dc->fresh.cluster < since || host->fresh.units < since) return false;
-  const v1::ClusterFact& fact = dc->report.cluster();
+  if (turn->dc == nullptr || host == nullptr || turn->dc->fresh.cluster < since || host->fresh.units < since)
+    return false;
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
   for (const Application& other : Others(turn->op, turn->view, visit)) {
     const bool gone =
         UnitActive(*host, *other.resource) == v1::ANSWER_NO && !HoldsInstance(fact, *other.resource, visit.node);
@@ -107,15 +107,14 @@ bool SeeOthersLeave(const NodeVisit& visit, absl::Time since, Turn* turn) {
 
 void NoteOthersReturn(const NodeVisit& visit, absl::Time since, Turn* turn) {
   if (!TakesWholeNodes(turn->op.spec)) return;
-  const HostView* const dc = DcView(turn->view);
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (dc == nullptr) return;
-  const v1::ClusterFact& fact = dc->report.cluster();
-  const bool seen = dc->fresh.cluster >= since;
+  if (turn->dc == nullptr) return;
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
+  const bool seen = turn->dc->fresh.cluster >= since;
   if (seen) NoteMoves(visit, fact, turn);
   for (const Application& other : Others(turn->op, turn->view, visit)) {
     if (ServesAgain(visit, other)) continue;
-    turn->Ask(*dc, Turn::Fact::kCluster, kClusterPoll, since);
+    turn->Ask(*turn->dc, Turn::Fact::kCluster, kClusterPoll, since);
     if (host != nullptr) turn->Ask(*host, Turn::Fact::kUnits, kUnitPoll, since);
     if (host != nullptr) turn->Ask(*host, Turn::Fact::kHttp, kHttpPoll, since);
     const std::string& name = other.resource->name();

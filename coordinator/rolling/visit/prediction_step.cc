@@ -132,8 +132,6 @@ v1::PredictedTransition ReadPrediction(const v1::ActionResult& answer) {
 
 bool TakePrediction(const NodeVisit& visit, Turn* turn) {
   if (visit.predicted.has_value()) return true;
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* const dc = DcView(turn->view);
   const std::vector<const IssuedAction*> attempts = turn->op.Attempts(PurposeOn(turn->op, visit.node, "predict"));
   // An answer that an earlier life waited for does not come any more.
   const bool asked = !attempts.empty() && attempts.back()->issued_at >= turn->op.resumed_at;
@@ -152,26 +150,25 @@ bool TakePrediction(const NodeVisit& visit, Turn* turn) {
     return action.action.has_predict_transition() && !action.ended;
   });
   if ((asked && !attempts.back()->ended) || others) return false;
-  if (resource == nullptr || dc == nullptr) return true;
-  const absl::optional<Look> look = QuestionAbout(turn->op.spec, dc->report.cluster(), *resource, visit.node);
+  if (turn->resource == nullptr || turn->dc == nullptr) return true;
+  const absl::optional<Look> look =
+      QuestionAbout(turn->op.spec, turn->dc->report.cluster(), *turn->resource, visit.node);
   if (!look.has_value()) return true;
   v1::Action action;
   *action.mutable_predict_transition() = *look;
-  turn->Act(dc->host, visit.node, PurposeOn(turn->op, visit.node, "predict"), action, kPredictTimeout);
+  turn->Act(turn->dc->host, visit.node, PurposeOn(turn->op, visit.node, "predict"), action, kPredictTimeout);
   return false;
 }
 
 std::vector<v1::Surprise> Surprises(const NodeVisit& visit, const Turn& turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn.view, turn.op.spec.resource());
-  const HostView* const dc = DcView(turn.view);
   const bool predicted = visit.predicted.has_value() && visit.predicted->error().empty();
   if (MayRecoverInPlace(turn.op.spec)) return {};
-  if (!predicted || !visit.audit_baseline.has_value() || resource == nullptr || dc == nullptr) return {};
+  if (!predicted || !visit.audit_baseline.has_value() || turn.resource == nullptr || turn.dc == nullptr) return {};
   const std::set<ResourcePlace> before = PlacesBefore(*visit.audit_baseline);
-  std::set<ResourcePlace> after = PlacesNow(dc->report.cluster());
+  std::set<ResourcePlace> after = PlacesNow(turn.dc->report.cluster());
   v1::PredictedTransition transition = *visit.predicted;
   AddFromPlacements(before, &transition);
-  const ResourcePlace own(OwnPrimitive(dc->report.cluster(), *resource), visit.node);
+  const ResourcePlace own(OwnPrimitive(turn.dc->report.cluster(), *turn.resource), visit.node);
   for (const v1::PredictedOperation& operation : visit.predicted->on_return().operations()) {
     if (ResourcePlace(PrimitiveOf(operation.resource()), operation.node()) != own)
       *transition.add_operations() = operation;

@@ -36,16 +36,12 @@ namespace {
 
 using AdminState = v1::LbServerFact::AdminState;
 
-absl::Time Since(const NodeVisit& visit, v1::NodeStep step, const Turn& turn) {
-  return std::max(visit.Entered(step), turn.op.resumed_at);
-}
-
 // Asks every host for everything that the gate judges.
 void AskForAll(absl::Time since, Turn* turn) {
   turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll, since);
   turn->AskAllNodes(Turn::Fact::kUnits, kGatePoll, since);
   turn->AskAllNodes(Turn::Fact::kHttp, kGatePoll, since);
-  if (const HostView* dc = DcView(turn->view)) turn->Ask(*dc, Turn::Fact::kCib, kGatePoll, since);
+  if (turn->dc != nullptr) turn->Ask(*turn->dc, Turn::Fact::kCib, kGatePoll, since);
   turn->LookAtServers(kGatePoll, since);
 }
 
@@ -79,13 +75,13 @@ bool PassGate(const NodeVisit& visit, GateScope scope, absl::Time since, Turn* t
 
 // Of an operation that mends: a node that cannot be holds up no other. True when its visit has ended so.
 bool IsLeftOut(const NodeVisit& visit, Turn* turn) {
-  const absl::Time since = Since(visit, v1::NODE_STEP_GATE, *turn);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_GATE);
   const std::string why = WhyLeftOut(turn->op, turn->view, visit.node, since, turn->now);
   if (why.empty()) return false;
   v1::NodeReport report = BuildNodeReport(turn->op, visit, turn->view, turn->input.traffic);
   *report.mutable_ended_at() = ToProto(turn->now);
-  const HostView* const dc = DcView(turn->view);
-  const bool is_away = ChangesArchive(turn->op.spec) && dc != nullptr && IsAway(dc->report.cluster(), visit.node);
+  const bool is_away =
+      ChangesArchive(turn->op.spec) && turn->dc != nullptr && IsAway(turn->dc->report.cluster(), visit.node);
   report.set_problem(absl::StrCat(
       "left out: ", why, is_away ? "; the cluster keeps it from serving until it has been brought up to date" : ""));
   turn->EndNode(report);
@@ -96,13 +92,13 @@ bool IsLeftOut(const NodeVisit& visit, Turn* turn) {
 bool HasBaseline(const NodeVisit& visit, Turn* turn) {
   if (Mends(turn->op, visit.node)) {
     // There is nothing to compare with while the archive does its harm, and each second of it is felt.
-    const absl::Time patience = Since(visit, v1::NODE_STEP_BASELINE, *turn) + PatienceWithOthers(turn->op.spec);
+    const absl::Time patience = turn->op.Since(visit, v1::NODE_STEP_BASELINE) + PatienceWithOthers(turn->op.spec);
     turn->WakeAt(patience);
     if (IsBroken(turn->op, turn->view) || turn->now >= patience) return true;
   }
   const OwnTraffic own = TrafficOf(turn->view.description, turn->op.spec.resource());
   const bool measured = !own.traffic.url().empty() && !own.is_guessed;
-  const absl::Time since = Since(visit, v1::NODE_STEP_BASELINE, *turn);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_BASELINE);
   AskForBaseline(visit, turn);
   if (turn->wrote()) return false;
   const bool predicted = TakePrediction(visit, turn);
@@ -141,20 +137,18 @@ bool HasBaseline(const NodeVisit& visit, Turn* turn) {
 // Of a visit that mends, whose gate alone counts who is left: others may have gone while the baseline was taken.
 // True when clients lose nobody, or have somebody else.
 bool LeavesSomebody(const NodeVisit& visit, Turn* turn) {
-  const v1::ResourceDescription* const resource = FindResource(turn->view, turn->op.spec.resource());
-  if (!Mends(turn->op, visit.node) || resource == nullptr || visit.health == v1::NODE_HEALTH_SICK) return true;
-  const absl::Time since = Since(visit, v1::NODE_STEP_BASELINE, *turn);
+  if (!Mends(turn->op, visit.node) || turn->resource == nullptr || visit.health == v1::NODE_HEALTH_SICK) return true;
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_BASELINE);
   if (visit.health == v1::NODE_HEALTH_UNCLEAR) return PassGate(visit, GateScope::kBeforeVisit, since, turn);
   AskForAll(since, turn);
-  const HostView* const dc = DcView(turn->view);
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (dc != nullptr && host != nullptr && host->fresh.http >= since) {
-    const v1::ClusterFact& fact = dc->report.cluster();
+  if (turn->dc != nullptr && host != nullptr && host->fresh.http >= since) {
+    const v1::ClusterFact& fact = turn->dc->report.cluster();
     const std::set<std::string> out = turn->op.NodesUnderWay();
     const bool others = std::any_of(fact.nodes().begin(), fact.nodes().end(), [&](const v1::ClusterNodeFact& node) {
-      return out.count(node.name()) == 0 && TakesClients(turn->view, fact, *resource, node.name(), since);
+      return out.count(node.name()) == 0 && TakesClients(turn->view, fact, *turn->resource, node.name(), since);
     });
-    if (others || !TakesClients(turn->view, fact, *resource, visit.node, since)) return true;
+    if (others || !TakesClients(turn->view, fact, *turn->resource, visit.node, since)) return true;
   }
   const absl::Time deadline = std::max(since, BaselineSince(turn->op, visit) + FromProto(turn->op.spec.baseline())) +
                               FromProto(turn->op.spec.gate_deadline());
@@ -249,7 +243,7 @@ bool Drain(const NodeVisit& visit, Turn* turn) {
 bool Maintain(const NodeVisit& visit, Turn* turn) {
   DrainedLoad load(DrainTime{});
   const bool out = PutServers(visit, v1::LbServerFact::ADMIN_STATE_MAINT, "maint", kLbPoll, &load, turn);
-  AskForAll(Since(visit, v1::NODE_STEP_MAINT, *turn), turn);
+  AskForAll(turn->op.Since(visit, v1::NODE_STEP_MAINT), turn);
   if (visit.HasReached(v1::NODE_STEP_MAINT)) return true;
   if (turn->wrote() || !out) return false;
   if (load.connections() == 0 || HasWaitedForConnections(visit, turn)) turn->Note(visit.node, v1::NODE_STEP_MAINT);
@@ -295,7 +289,7 @@ void HoldOut(const NodeVisit& visit, const HostView& dc, Turn* turn) {
     v1::EvictNode* evict = action.mutable_evict_node();
     evict->set_lease_id(CibLeaseId(turn->op.id, visit.node));
     evict->set_node(visit.node);
-    evict->set_clone(CloneOf(dc.report.cluster(), *FindResource(turn->view, turn->op.spec.resource())));
+    evict->set_clone(CloneOf(dc.report.cluster(), *turn->resource));
     *evict->mutable_duration() = ToProto(hold);
     evict->set_ends_in_silence(EndsInSilence(turn->op.spec));
   }
@@ -306,7 +300,7 @@ void HoldOut(const NodeVisit& visit, const HostView& dc, Turn* turn) {
 // The gate once more, right before the act: draining took its time, and an attempt that was lost more.
 bool MayLeave(const NodeVisit& visit, Turn* turn) {
   const std::vector<const IssuedAction*> attempts = turn->op.Attempts(ActPurpose(turn->op, visit));
-  const absl::Time began = Since(visit, v1::NODE_STEP_ACT, *turn);
+  const absl::Time began = turn->op.Since(visit, v1::NODE_STEP_ACT);
   // What was read while the servers were taken out is as good, unless connections held that up.
   absl::Time since = std::max(turn->op.resumed_at, began - kGatePoll);
   if (!attempts.empty()) since = std::max(since, attempts.back()->ended_at);
@@ -331,7 +325,7 @@ void HoldOutTogether(const HostView& dc, Turn* turn) {
 void ActOnNode(const NodeVisit& visit, Turn* turn) {
   const std::string purpose = ActPurpose(turn->op, visit);
   const std::vector<const IssuedAction*> attempts = turn->op.Attempts(purpose);
-  const HostView* dc = DcView(turn->view);
+  const HostView* dc = turn->dc;
   if (dc == nullptr) {
     turn->AskAllNodes(Turn::Fact::kCluster, kGatePoll);
     return;  // the step's deadline bounds the wait
@@ -355,20 +349,18 @@ void ActOnNode(const NodeVisit& visit, Turn* turn) {
 void BreakNode(const NodeVisit& visit, Turn* turn) {
   if (!HasToBreak(visit, turn) || !HasFaultMeans(visit, turn)) return;
   const std::vector<const IssuedAction*> attempts = turn->op.Attempts(ActPurpose(turn->op, visit));
-  absl::Time since = Since(visit, v1::NODE_STEP_ACT, *turn);
+  absl::Time since = turn->op.Since(visit, v1::NODE_STEP_ACT);
   if (!attempts.empty()) since = std::max(since, attempts.back()->ended_at);
   if (PassGate(visit, GateScope::kBeforeVisit, since, turn)) Break(visit, turn);
 }
 
 // True once it is gone, the others serve, and it has what it is to serve.
 bool SeeItLeave(const NodeVisit& visit, Turn* turn) {
-  const absl::Time since = Since(visit, v1::NODE_STEP_ACT, *turn);
-  const v1::ResourceDescription* resource = FindResource(turn->view, turn->op.spec.resource());
-  const HostView* dc = DcView(turn->view);
+  const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_ACT);
   const HostView* host = ConnectedNode(turn->view, visit.node);
   for (const auto& [name, node] : turn->view.nodes) {
     if (!node.connected) continue;
-    if (dc == nullptr || dc == &node) turn->Ask(node, Turn::Fact::kCluster, kClusterPoll, since);
+    if (turn->dc == nullptr || turn->dc == &node) turn->Ask(node, Turn::Fact::kCluster, kClusterPoll, since);
     if (name == visit.node) {
       turn->Ask(node, Turn::Fact::kUnits, kUnitPoll, since);
     } else {
@@ -376,12 +368,12 @@ bool SeeItLeave(const NodeVisit& visit, Turn* turn) {
       turn->Ask(node, Turn::Fact::kHttp, kClusterPoll, std::max(since, visit.Reached(v1::NODE_STEP_LEAVE)));
     }
   }
-  if (resource == nullptr || dc == nullptr || host == nullptr) return false;
-  const v1::ClusterFact& fact = dc->report.cluster();
-  const bool stopped =
-      host->fresh.units >= since && (UnitActive(*host, *resource) == v1::ANSWER_NO || !HadInstance(turn->op, visit));
-  const bool noted =
-      ReturnsAtOnce(turn->op, fact) || (dc->fresh.cluster >= since && !HoldsInstance(fact, *resource, visit.node));
+  if (turn->resource == nullptr || turn->dc == nullptr || host == nullptr) return false;
+  const v1::ClusterFact& fact = turn->dc->report.cluster();
+  const bool stopped = host->fresh.units >= since &&
+                       (UnitActive(*host, *turn->resource) == v1::ANSWER_NO || !HadInstance(turn->op, visit));
+  const bool noted = ReturnsAtOnce(turn->op, fact) ||
+                     (turn->dc->fresh.cluster >= since && !HoldsInstance(fact, *turn->resource, visit.node));
   const bool others_gone = SeeOthersLeave(visit, since, turn);
   const bool gone = stopped && noted;
   if (gone && !visit.HasReached(v1::NODE_STEP_LEAVE)) turn->Note(visit.node, v1::NODE_STEP_LEAVE);
@@ -436,12 +428,12 @@ bool TakeOut(const NodeVisit& visit, Turn* turn) {
     case v1::NODE_STEP_GATE:
       if (IsLeftOut(visit, turn)) return false;
       if (SickComeFirst(visit, turn)) {
-        AskForAll(Since(visit, v1::NODE_STEP_GATE, *turn), turn);
+        AskForAll(turn->op.Since(visit, v1::NODE_STEP_GATE), turn);
         return false;
       }
       return TaskWanted(visit, turn) &&
              PassGate(visit, GateScope::kBeforeVisit,
-                      std::max(Since(visit, v1::NODE_STEP_GATE, *turn), TaskPlannedAt(turn->op, visit.node)), turn);
+                      std::max(turn->op.Since(visit, v1::NODE_STEP_GATE), TaskPlannedAt(turn->op, visit.node)), turn);
     case v1::NODE_STEP_BASELINE:
       return HasBaseline(visit, turn) && LeavesSomebody(visit, turn);
     case v1::NODE_STEP_DRAIN:
