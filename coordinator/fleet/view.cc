@@ -97,17 +97,6 @@ std::string WhyNotConnected(const ClusterView& view, const HostView& host) {
       view.cluster, " --why REASON'");
 }
 
-std::map<std::string, v1::LbServerFact> ServersOfNode(const ClusterView& view, const std::string& node) {
-  std::map<std::string, v1::LbServerFact> servers;
-  for (const auto& [name, host] : view.load_balancers) {
-    for (const v1::LbServerFact& fact : host.report.lb_servers()) {
-      if (fact.node() != node) continue;
-      servers[absl::StrCat(name, "/", fact.backend(), "/", fact.server())] = fact;
-    }
-  }
-  return servers;
-}
-
 std::string PrimitiveOf(const std::string& instance) { return instance.substr(0, instance.find(':')); }
 
 }  // namespace jettyfleet

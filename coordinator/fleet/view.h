@@ -103,9 +103,6 @@ bool IsHeard(const ClusterView& view);
 // Why nothing is known of a host that is not connected, and what to do, in one line.
 std::string WhyNotConnected(const ClusterView& view, const HostView& host);
 
-// The HAProxy server facts of `node`, by "LOADBALANCER/BACKEND/SERVER".
-std::map<std::string, v1::LbServerFact> ServersOfNode(const ClusterView& view, const std::string& node);
-
 // A clone's instances may be numbered: "jetty:1" is one of "jetty".
 std::string PrimitiveOf(const std::string& instance);
 

@@ -110,6 +110,12 @@ LockLook LookWhetherItStands(Reach* reach) {
   return LookAtLock(*dc, reach->view.coordinator_uuid, reach->book.id, since);
 }
 
+// A configuration from before the last renewal was written back.
+bool IsSetBack(const LockState& lock, const LockLook& look) {
+  return look.stands == v1::ANSWER_YES && look.lock->has_ends_at() &&
+         FromProto(look.lock->ends_at()) < lock.promised_end;
+}
+
 // Renews it once half of its time is over, or when somebody has set it back.
 void RenewWhenDue(const LockState& lock, const LockLook& look, Reach* reach) {
   const IssuedAction* const last = reach->book.LastAttempt(RenewPurpose(reach->book));
@@ -159,11 +165,6 @@ LockLook LookAtLock(const HostView& dc, const std::string& coordinator, const st
   const v1::CibEntryFact* const lock = FindLock(dc);
   const bool ours = lock != nullptr && lock->holder() == coordinator && lock->operation_id() == operation;
   return {ours ? v1::ANSWER_YES : v1::ANSWER_NO, lock};
-}
-
-bool IsSetBack(const LockState& lock, const LockLook& look) {
-  return look.stands == v1::ANSWER_YES && look.lock->has_ends_at() &&
-         FromProto(look.lock->ends_at()) < lock.promised_end;
 }
 
 LockMove NextForLock(const LockState& lock, const LockLook& look, absl::Time now) {

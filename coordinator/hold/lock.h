@@ -42,9 +42,6 @@ struct LockLook {
 };
 LockLook LookAtLock(const HostView& dc, const std::string& coordinator, const std::string& operation, absl::Time since);
 
-// A configuration from before the last renewal was written back.
-bool IsSetBack(const LockState& lock, const LockLook& look);
-
 enum class LockMove {
   kNone,
   kRenew,    // half of its time is over, or somebody has set it back

@@ -57,6 +57,12 @@ void AddAvoid(const std::string& clone, const std::string& node, Plan* plan) {
   SetConstraint("avoid", clone, node, action.mutable_avoid_node());
 }
 
+// symmetric-cluster=false: nothing runs on a node unless a constraint allows it.
+bool IsOptIn(const v1::CibFact& cib) {
+  const std::string symmetric = MetaValue(cib.properties(), "symmetric-cluster");
+  return !symmetric.empty() && !IsTrue(symmetric);
+}
+
 void AddAllow(const std::string& clone, const std::string& node, Plan* plan) {
   v1::Action& action = plan->Add(absl::StrCat("let ", clone, " run on ", node),
                                  "symmetric-cluster=false: a resource runs only where a constraint allows it");
@@ -231,11 +237,6 @@ std::set<std::string> NamesOf(const v1::PrimitiveFact& primitive) {
 bool KeepsOff(const v1::LocationFact& location) {
   int64_t score = 0;
   return location.score() == "-INFINITY" || (absl::SimpleAtoi(location.score(), &score) && score <= kMinusInfinity);
-}
-
-bool IsOptIn(const v1::CibFact& cib) {
-  const std::string symmetric = MetaValue(cib.properties(), "symmetric-cluster");
-  return !symmetric.empty() && !IsTrue(symmetric);
 }
 
 std::string WhyNotOn(const std::string& node, const std::set<std::string>& names, const v1::CibFact& cib) {

@@ -82,6 +82,22 @@ std::string KindsOf(const Spent& spent) {
   return kinds.empty() ? "" : absl::StrCat(" (", kinds, ")");
 }
 
+const v1::ApplicationReport& ReportOf(const NodeVisit& visit, const std::string& resource) {
+  const v1::ApplicationReport* const other =
+      FindBy(visit.report.applications(), &v1::ApplicationReport::resource, resource);
+  return other == nullptr ? v1::ApplicationReport::default_instance() : *other;
+}
+
+// Of an ended visit, as its report has it.
+const v1::TrafficSummary& ReportedBefore(const Operation& operation, const NodeVisit& visit,
+                                         const std::string& resource) {
+  return resource == operation.spec.resource() ? visit.report.baseline() : ReportOf(visit, resource).baseline();
+}
+
+const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisit& visit, const std::string& resource) {
+  return resource == operation.spec.resource() ? visit.report.traffic() : ReportOf(visit, resource).traffic();
+}
+
 // Where nodes were not well only what was felt while one that served was out: the rest is what is to be ended.
 Spent SpentBy(const Operation& operation, const TrafficWindows& felt, const std::string& resource) {
   Spent spent;
@@ -145,12 +161,6 @@ std::optional<std::string> Overspent(const Operation& operation, const TrafficVi
   return std::nullopt;
 }
 
-const v1::ApplicationReport& ReportOf(const NodeVisit& visit, const std::string& resource) {
-  const v1::ApplicationReport* const other =
-      FindBy(visit.report.applications(), &v1::ApplicationReport::resource, resource);
-  return other == nullptr ? v1::ApplicationReport::default_instance() : *other;
-}
-
 }  // namespace
 
 bool HasEnoughAnswers(const Operation& operation, const TrafficView& traffic, const NodeVisit& visit) {
@@ -180,15 +190,6 @@ const TrafficWindows& TrafficFelt(const Operation& operation, const TrafficView&
 const v1::TrafficSummary* FeltIn(const TrafficWindows& windows, const std::string& window) {
   const auto found = windows.find(window);
   return found == windows.end() ? nullptr : &found->second;
-}
-
-const v1::TrafficSummary& ReportedBefore(const Operation& operation, const NodeVisit& visit,
-                                         const std::string& resource) {
-  return resource == operation.spec.resource() ? visit.report.baseline() : ReportOf(visit, resource).baseline();
-}
-
-const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisit& visit, const std::string& resource) {
-  return resource == operation.spec.resource() ? visit.report.traffic() : ReportOf(visit, resource).traffic();
 }
 
 bool IsJudged(const Operation& operation, const TrafficView& traffic, const std::string& resource) {

@@ -38,11 +38,6 @@ const TrafficWindows& TrafficFelt(const Operation& operation, const TrafficView&
 // The same in one window; nullptr: nothing was.
 const v1::TrafficSummary* FeltIn(const TrafficWindows& windows, const std::string& window);
 
-// Of an ended visit, as its report has it.
-const v1::TrafficSummary& ReportedBefore(const Operation& operation, const NodeVisit& visit,
-                                         const std::string& resource);
-const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisit& visit, const std::string& resource);
-
 // Whether failures of these clients count for the budget. Those of the operation's own application always do, where its
 // traffic is described. At a guessed address, and of another application, all has to have gone well before anything was
 // touched.

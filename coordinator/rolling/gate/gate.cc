@@ -22,6 +22,13 @@
 namespace jettyfleet {
 namespace {
 
+// As VotesProblem, where votes are missing already, which somebody knows of.
+std::string MarginProblem(const v1::QuorumFact& quorum) {
+  if (quorum.total_votes() > quorum.quorum()) return "";
+  return absl::StrCat("the cluster would lose quorum with one vote less (votes present: ", quorum.total_votes(),
+                      ", required: ", quorum.quorum(), ")");
+}
+
 class Gate : private GateParts {
  public:
   using GateParts::GateParts;
@@ -306,12 +313,6 @@ std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing) {
            "--without-fencing (or without_fencing in the description)";
   }
   return MarginProblem(quorum);
-}
-
-std::string MarginProblem(const v1::QuorumFact& quorum) {
-  if (quorum.total_votes() > quorum.quorum()) return "";
-  return absl::StrCat("the cluster would lose quorum with one vote less (votes present: ", quorum.total_votes(),
-                      ", required: ", quorum.quorum(), ")");
 }
 
 std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView& view, const std::string& node,

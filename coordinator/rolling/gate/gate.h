@@ -45,9 +45,6 @@ std::string Describe(const std::vector<GateProblem>& problems);
 // `accepts_no_fencing`: somebody has consented to what two nodes without fencing would do.
 std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing);
 
-// The same where votes are missing already, which somebody knows of.
-std::string MarginProblem(const v1::QuorumFact& quorum);
-
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_GATE_GATE_H_

@@ -125,23 +125,5 @@ TEST(FailuresOf, FindsThoseOfNumberedInstances) {
   EXPECT_THAT(FailuresOf(fact, resource, "b"), testing::IsEmpty());
 }
 
-TEST(ServersOfNode, TakesEveryBackendOfEveryBalancer) {
-  ClusterView view;
-  for (const char* balancer : {"lb-01", "lb-02"}) {
-    for (const char* backend : {"app", "api"}) {
-      for (const char* node : {"a", "b"}) {
-        v1::LbServerFact* fact = view.load_balancers[balancer].report.add_lb_servers();
-        fact->set_backend(backend);
-        fact->set_server(std::string("s-") + node);
-        fact->set_node(node);
-      }
-    }
-  }
-  const std::map<std::string, v1::LbServerFact> servers = ServersOfNode(view, "a");
-  ASSERT_EQ(servers.size(), 4u);
-  EXPECT_EQ(servers.begin()->first, "lb-01/api/s-a");
-  for (const auto& [key, fact] : servers) EXPECT_EQ(fact.node(), "a");
-}
-
 }  // namespace
 }  // namespace jettyfleet
