@@ -1,9 +1,12 @@
 #include "coordinator/change/end_all_run.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/hold/end_all.h"
+#include "absl/strings/str_split.h"
+#include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 
 namespace jettyfleet {
@@ -12,6 +15,137 @@ namespace {
 constexpr absl::Duration kLookDeadline = absl::Seconds(8);
 // For agents that refused this coordinator until now: they try again every five seconds.
 constexpr absl::Duration kReturnDeadline = absl::Seconds(15);
+
+constexpr char kUndoThere[] =
+    "its agent is not connected; run 'jettyfleet-agent undo --all' on that host, which needs no coordinator";
+
+class EndPlan {
+ public:
+  EndPlan(const ClusterView& view, bool take_over, absl::Time now) : view_(view), take_over_(take_over), now_(now) {}
+
+  std::vector<EndStep> Make() {
+    for (const v1::LoadBalancerDescription& lb : view_.description.load_balancers()) AddServers(lb);
+    for (const auto& [name, host] : view_.nodes) AddFaults(name, host);
+    AddCib();
+    return std::move(steps_);
+  }
+
+ private:
+  void Add(std::string what, const std::string& host, v1::Action action, absl::Duration timeout,
+           const std::string& operation_id) {
+    action.set_operation_id(operation_id);
+    *action.mutable_timeout() = ToProto(timeout);
+    steps_.push_back({std::move(what), host, std::move(action), ""});
+  }
+
+  void AddProblem(std::string what, std::string problem) {
+    steps_.push_back({std::move(what), "", {}, std::move(problem)});
+  }
+
+  void AddServers(const v1::LoadBalancerDescription& lb) {
+    if (!asked_hosts_.insert(lb.host()).second) return;
+    const HostView* host = ConnectedLoadBalancer(view_, lb.host());
+    if (host == nullptr) {
+      AddProblem(absl::StrCat("servers on ", lb.host()), kUndoThere);
+      return;
+    }
+    for (const v1::LeaseFact* const held : LeasesOnServers(view_, *host)) {
+      const v1::LeaseFact& lease = *held;
+      const std::pair<std::string, std::string> target = absl::StrSplit(lease.target(), absl::MaxSplits('/', 1));
+      v1::Action action;
+      if (lease.kind() == "lb-weight") {
+        v1::SetLbWeight* set = action.mutable_set_lb_weight();
+        set->set_backend(target.first);
+        set->set_server(target.second);
+        set->set_mode(v1::SetLbWeight::MODE_BACK);
+        set->set_lease_id(lease.id());
+        Add(absl::StrCat("weight of ", lease.target(), " on ", lb.host(), ", held by ", lease.id()), lb.host(),
+            std::move(action), kLbActionTimeout, lease.operation_id());
+        continue;
+      }
+      if (lease.kind() != "lb-server") continue;
+      v1::SetLbServer* set = action.mutable_set_lb_server();
+      set->set_backend(target.first);
+      set->set_server(target.second);
+      set->set_state(v1::LbServerFact::ADMIN_STATE_READY);
+      set->set_lease_id(lease.id());
+      Add(absl::StrCat("server ", lease.target(), " on ", lb.host(), ", held by ", lease.id()), lb.host(),
+          std::move(action), kLbActionTimeout, lease.operation_id());
+    }
+  }
+
+  void AddFaults(const std::string& node, const HostView& host) {
+    for (const v1::LeaseFact& lease : host.report.leases()) {
+      if (!IsFaultLease(lease)) continue;
+      const std::string what =
+          absl::StrCat(lease.kind(), " of ", lease.target(), " on ", node, ", held by ", lease.id());
+      if (!host.connected) {
+        AddProblem(what, kUndoThere);
+        continue;
+      }
+      v1::Action action;
+      action.mutable_undo_fault()->set_lease_id(lease.id());
+      Add(what, node, std::move(action), kFaultActionTimeout, lease.operation_id());
+    }
+  }
+
+  void AddCib() {
+    const HostView* dc = DcView(view_);
+    if (dc == nullptr || !dc->report.cib().error().empty()) {
+      AddProblem("jettyfleet's entries in the CIB", "there is no DC with quorum; the entries expire with their leases");
+      return;
+    }
+    for (const v1::CibEntryFact& entry : dc->report.cib().ours()) {
+      if (entry.kind() != v1::CibEntryFact::KIND_LOCK) AddEntry(*dc, entry);
+    }
+    for (const auto& [name, host] : view_.nodes) AddRecords(*dc, host);
+    // The lock last: while it stands, nobody else begins.
+    if (const v1::CibEntryFact* lock = FindLock(*dc)) AddLock(*dc, *lock);
+  }
+
+  void AddEntry(const HostView& dc, const v1::CibEntryFact& entry) {
+    const bool rule = entry.kind() == v1::CibEntryFact::KIND_EVICT_RULE;
+    v1::Action action;
+    action.mutable_remove_cib_lease()->set_lease_id(entry.id());
+    action.mutable_remove_cib_lease()->set_node(entry.node());
+    Add(absl::StrCat(rule ? "rule " : "standby ", entry.id(), " on ", entry.node()), dc.host, std::move(action),
+        kCibActionTimeout, entry.operation_id());
+  }
+
+  // Of an act that never came into force, or that went through another DC: its agent still shows it.
+  void AddRecords(const HostView& dc, const HostView& host) {
+    for (const v1::LeaseFact& lease : host.report.leases()) {
+      const bool of_cib = lease.kind() == "evict" || lease.kind() == "standby";
+      const bool ends_with_entry = host.host == dc.host && FindCibEntry(dc, lease.id()) != nullptr;
+      if (!of_cib || !host.connected || ends_with_entry) continue;
+      v1::Action action;
+      action.mutable_remove_cib_lease()->set_lease_id(lease.id());
+      action.mutable_remove_cib_lease()->set_node(lease.target());
+      Add(absl::StrCat("record of ", lease.id(), " on ", host.host), host.host, std::move(action), kCibActionTimeout,
+          lease.operation_id());
+    }
+  }
+
+  void AddLock(const HostView& dc, const v1::CibEntryFact& lock) {
+    const std::string what = absl::StrCat("lock of operation ", lock.operation_id());
+    if (lock.holder() != view_.coordinator_uuid && FromProto(lock.ends_at()) > now_ && !take_over_) {
+      AddProblem(what, absl::StrCat("coordinator ", lock.holder(), " holds it until ",
+                                    absl::FormatTime("%H:%M:%SZ", FromProto(lock.ends_at()), absl::UTCTimeZone()),
+                                    "; only if that coordinator is lost for good, run 'jettyfleet takeover ",
+                                    view_.cluster, " --why REASON'"));
+      return;
+    }
+    v1::Action action;
+    action.mutable_release_lock()->set_holder(lock.holder());
+    Add(what, dc.host, std::move(action), kCibActionTimeout, lock.operation_id());
+  }
+
+  const ClusterView& view_;
+  const bool take_over_;
+  const absl::Time now_;
+  std::set<std::string> asked_hosts_;
+  std::vector<EndStep> steps_;
+};
 
 void SetAnswer(const IssuedAction& undo, v1::RestoreItem* item) {
   switch (undo.result.outcome()) {
@@ -28,6 +162,10 @@ void SetAnswer(const IssuedAction& undo, v1::RestoreItem* item) {
 }
 
 }  // namespace
+
+std::vector<EndStep> PlanEndAll(const ClusterView& view, bool take_over, absl::Time now) {
+  return EndPlan(view, take_over, now).Make();
+}
 
 bool EndAllRun::HasLooked(ChangeTurn* turn) const {
   const absl::Time since = turn->book.began_at;

@@ -13,6 +13,17 @@
 
 namespace jettyfleet {
 
+struct EndStep {
+  std::string what;  // "rule jettyfleet-... that keeps node-01 empty"
+  std::string host;  // whose agent can undo it
+  v1::Action action;
+  std::string problem;  // why it cannot be undone now; empty: it can
+};
+
+// Everything of ours that the view shows in force. For a cluster on which no operation runs. Load balancers come first;
+// they need no quorum. The lock is released when it is this coordinator's or has ended; another's only for `take_over`.
+std::vector<EndStep> PlanEndAll(const ClusterView& view, bool take_over, absl::Time now);
+
 // Reads everything anew first, then undoes all of it at once. Ends with OK when every undo has been answered; what
 // became of each is in the response.
 class EndAllRun final : public ChangeRun {

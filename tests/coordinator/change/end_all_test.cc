@@ -1,9 +1,8 @@
-#include "coordinator/hold/end_all.h"
-
 #include <gtest/gtest.h>
 
 #include "common/drill/actions.h"
 #include "common/proto_time.h"
+#include "coordinator/change/end_all_run.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
