@@ -59,18 +59,14 @@ Verdict Unknown(std::string summary);
 // `verdict`, which has its evidence, as one that has failed.
 Verdict Failed(Verdict verdict, std::string summary, const std::set<std::string>& hosts = {});
 
-// What one host shows: nullopt where it is not known, and `unknown` says why; otherwise the text is what was seen and
-// `good` whether it is right.
+// What one host shows, and whether that is right.
 struct Seen {
-  bool known = false;
-  bool good = false;
+  v1::Answer good = v1::ANSWER_UNSPECIFIED;
   std::string text;  // of what was seen, or why it is not known
 };
 Seen Good(std::string text);
 Seen Bad(std::string text);
 Seen NotSeen(std::string why);
-// Good, bad or not seen, as `answer` says.
-Seen SeenAs(v1::Answer answer, std::string text);
 // Of several things on one host: the lines of those that are bad; else of those that are not known; else `good`.
 Seen Worst(const std::vector<std::string>& bad, const std::vector<std::string>& unknown, Seen good);
 
@@ -110,8 +106,9 @@ const v1::Inspection* InspectionOf(const CheckInput& input, const std::string& n
 const v1::ResourceInspection* InspectionOf(const CheckInput& input, const std::string& node,
                                            const v1::ResourceDescription& resource);
 std::string WhyNotInspected(const CheckInput& input, const std::string& node);
-// A setting of the unit; nullopt: not known.
-std::optional<std::string> SettingOf(const v1::UnitSettingsFact& unit, const std::string& name);
+using SettingFacts = google::protobuf::RepeatedPtrField<v1::SettingFact>;
+// nullopt: not known.
+std::optional<std::string> SettingOf(const SettingFacts& settings, const std::string& name);
 // Of the resource, as the DC sees them; empty where that is not known.
 std::vector<v1::InstanceFact> InstancesOf(const CheckInput& input, const v1::ResourceDescription& resource);
 // Where one is started, of the nodes on which the resource may run.

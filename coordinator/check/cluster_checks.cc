@@ -92,9 +92,8 @@ Verdict Agents(const CheckInput& input) {
   return OnEach(
       Nodes(input),
       [&](const std::string& node) {
-        const auto host = input.view.nodes.find(node);
-        const bool connected = host != input.view.nodes.end() && host->second.connected;
-        return connected ? Good(absl::StrCat("agent ", host->second.version)) : Bad("no agent is connected");
+        const HostView* const host = ConnectedNode(input.view, node);
+        return host != nullptr ? Good(absl::StrCat("agent ", host->version)) : Bad("no agent is connected");
       },
       "every node's agent is connected", "no agent");
 }
@@ -103,12 +102,9 @@ Verdict QuorumMargin(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
   if (cluster == nullptr || cluster->quorum().quorate() != v1::ANSWER_YES) return Unknown("the cluster has no quorum");
   const v1::QuorumFact& quorum = cluster->quorum();
-  const auto has = [&](const char* flag) {
-    return std::count(quorum.flags().begin(), quorum.flags().end(), flag) > 0;
-  };
   const std::string votes = absl::StrCat(quorum.total_votes(), " of ", quorum.expected_votes(), " votes, quorum at ",
                                          quorum.quorum());
-  if (has("2Node")) return Passed(absl::StrCat(votes, "; two_node: one of the two nodes may fail"));
+  if (HasFlag(quorum, "2Node")) return Passed(absl::StrCat(votes, "; two_node: one of the two nodes may fail"));
   const int64_t margin = static_cast<int64_t>(quorum.total_votes()) - static_cast<int64_t>(quorum.quorum());
   if (margin < 1) return Failed(absl::StrCat(votes, ": losing one more node ends quorum"));
   return Passed(absl::StrCat(votes, ": ", margin, margin == 1 ? " node may fail" : " nodes may fail"));

@@ -12,6 +12,7 @@
 #include "common/text.h"
 #include "coordinator/check/check.h"
 #include "coordinator/check/judge.h"
+#include "coordinator/fleet/servers.h"
 
 namespace jettyfleet {
 namespace {
@@ -139,8 +140,7 @@ std::string WithoutOwnNames(const CheckInput& input, const std::string& node, co
   // A worker name is often short: only where it is set.
   const std::string& worker = inspected.sessions().worker_name();
   if (!worker.empty()) replace(absl::StrCat("workerName=", worker), "workerName=WORKER");
-  const auto address = input.view.description.addresses().find(node);
-  if (address != input.view.description.addresses().end()) replace(address->second, "ADDRESS");
+  replace(DescribedAddress(input.view, node), "ADDRESS");
   replace(node, "NODE");
   return without;
 }
@@ -256,13 +256,10 @@ Verdict Packages(const CheckInput& input) {
   }
   if (!differing.empty()) return Failed(verdict, absl::StrCat("different versions: ", absl::StrJoin(differing, ", ")));
   if (!verdict.hosts.empty() || inspected.empty()) {
-    verdict.passed = v1::ANSWER_UNSPECIFIED;
     verdict.summary = absl::StrCat("unknown on ", absl::StrJoin(verdict.hosts, ", "));
-  } else {
-    verdict.passed = v1::ANSWER_YES;
-    verdict.summary = absl::StrCat(versions.size(), " packages, the same on every node");
+    return verdict;
   }
-  return verdict;
+  return Passed(absl::StrCat(versions.size(), " packages, the same on every node"));
 }
 
 Verdict Kernel(const CheckInput& input) {

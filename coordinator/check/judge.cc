@@ -197,8 +197,7 @@ v1::Answer OverallOf(const std::vector<v1::Finding>& findings) {
   v1::Answer overall = v1::ANSWER_YES;
   for (const v1::Finding& finding : findings) {
     if (finding.silenced() || finding.severity() == v1::SEVERITY_INFO) continue;
-    if (finding.passed() == v1::ANSWER_NO) return v1::ANSWER_NO;
-    if (finding.passed() != v1::ANSWER_YES) overall = v1::ANSWER_UNSPECIFIED;
+    overall = Both(overall, finding.passed());
   }
   return overall;
 }

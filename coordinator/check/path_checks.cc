@@ -52,7 +52,8 @@ Verdict OnEachPath(const CheckInput& input, const v1::ResourceDescription& resou
           }
           const Seen one = path.error().empty() ? look(node, path) : NotSeen(path.error());
           ++seen;
-          if (!one.good) (one.known ? bad : unknown).push_back(absl::StrCat(path.path(), ": ", one.text));
+          if (one.good == v1::ANSWER_YES) continue;
+          (one.good == v1::ANSWER_NO ? bad : unknown).push_back(absl::StrCat(path.path(), ": ", one.text));
         }
         return Worst(bad, unknown, Good(absl::StrCat(seen, seen == 1 ? " path" : " paths")));
       },

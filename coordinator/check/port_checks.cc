@@ -53,23 +53,19 @@ std::vector<v1::ListenerFact> OwnListeners(const CheckInput& input, const v1::Re
   return own;
 }
 
+// Unknown as long as one port is.
 Seen OfPorts(const CheckInput& input, const v1::ResourceDescription& resource, const std::string& node,
-             const std::function<v1::Answer(const v1::PortFact&, std::string* text)>& look) {
+             const std::function<Seen(const v1::PortFact&)>& look) {
   const std::vector<v1::PortFact> ports = PortsOn(input, resource, node);
   std::vector<std::string> texts;
-  bool known = true;
-  bool good = true;
+  v1::Answer good = v1::ANSWER_YES;
   for (const uint32_t wanted : resource.ports()) {
     const auto port = FindBy(ports, &v1::PortFact::port, wanted);
-    std::string text = "not observed";
-    const v1::Answer answer = port == nullptr ? v1::ANSWER_UNSPECIFIED : look(*port, &text);
-    texts.push_back(absl::StrCat("port ", wanted, ": ", text));
-    known = known && answer != v1::ANSWER_UNSPECIFIED;
-    good = good && answer == v1::ANSWER_YES;
+    const Seen seen = port == nullptr ? NotSeen("not observed") : look(*port);
+    texts.push_back(absl::StrCat("port ", wanted, ": ", seen.text));
+    if (good != v1::ANSWER_UNSPECIFIED && seen.good != v1::ANSWER_YES) good = seen.good;
   }
-  const std::string text = absl::StrJoin(texts, "; ");
-  if (good) return Good(text);
-  return known ? Bad(text) : NotSeen(text);
+  return {good, absl::StrJoin(texts, "; ")};
 }
 
 // With `look` on every node where an instance is started.
@@ -85,11 +81,9 @@ Verdict BoundEverywhere(const CheckInput& input, const v1::ResourceDescription& 
   return WhereItRuns(
       input, resource,
       [&](const std::string& node) {
-        return OfPorts(input, resource, node, [](const v1::PortFact& port, std::string* text) {
-          *text = !port.error().empty()               ? port.error()
-                  : port.bound() == v1::ANSWER_YES ? "bound"
-                                                      : "NOT bound";
-          return port.bound();
+        return OfPorts(input, resource, node, [](const v1::PortFact& port) {
+          if (!port.error().empty()) return Seen{port.bound(), port.error()};
+          return Seen{port.bound(), port.bound() == v1::ANSWER_YES ? "bound" : "NOT bound"};
         });
       },
       absl::StrCat(absl::StrJoin(resource.ports(), ", "), " bound on every node that runs an instance"),
@@ -100,18 +94,14 @@ Verdict NoStranger(const CheckInput& input, const v1::ResourceDescription& resou
   return OnEach(
       NodesOf(input),
       [&](const std::string& node) {
-        return OfPorts(input, resource, node, [](const v1::PortFact& port, std::string* text) {
-          if (port.bound() == v1::ANSWER_UNSPECIFIED) {
-            *text = port.error();
-            return v1::ANSWER_UNSPECIFIED;
-          }
-          v1::Answer own = v1::ANSWER_YES;
-          *text = "free, or held by the unit";
+        return OfPorts(input, resource, node, [](const v1::PortFact& port) {
+          if (port.bound() == v1::ANSWER_UNSPECIFIED) return NotSeen(port.error());
+          Seen own = Good("free, or held by the unit");
           for (const v1::ListenerFact& listener : port.listeners()) {
-            if (listener.owned_by_unit() == v1::ANSWER_YES || own == v1::ANSWER_NO) continue;
-            own = listener.owned_by_unit();
-            *text = absl::StrCat("held by ", listener.owner().empty() ? "an unknown process" : listener.owner(), " at ",
-                                 listener.address());
+            if (listener.owned_by_unit() == v1::ANSWER_YES || own.good == v1::ANSWER_NO) continue;
+            own.good = listener.owned_by_unit();
+            own.text = absl::StrCat("held by ", listener.owner().empty() ? "an unknown process" : listener.owner(),
+                                    " at ", listener.address());
           }
           return own;
         });
@@ -134,7 +124,7 @@ Verdict NotOnLoopbackOnly(const CheckInput& input, const v1::ResourceDescription
       input, resource,
       [&](const std::string& node) {
         const std::string balancer = ReachedFrom(input, resource, node);
-        return OfPorts(input, resource, node, [&balancer](const v1::PortFact& port, std::string* text) {
+        return OfPorts(input, resource, node, [&balancer](const v1::PortFact& port) {
           std::vector<std::string> addresses;
           bool outward = false;
           for (const v1::ListenerFact& listener : port.listeners()) {
@@ -142,10 +132,11 @@ Verdict NotOnLoopbackOnly(const CheckInput& input, const v1::ResourceDescription
             addresses.push_back(listener.address());
             outward |= !IsLoopback(listener.address());
           }
-          if (addresses.empty()) return v1::ANSWER_UNSPECIFIED;
-          *text = absl::StrCat("listens on ", absl::StrJoin(addresses, ", "));
-          if (!outward && !balancer.empty()) absl::StrAppend(text, ", and ", balancer, " reaches it all the same");
-          return outward || !balancer.empty() ? v1::ANSWER_YES : v1::ANSWER_NO;
+          if (addresses.empty()) return NotSeen("not observed");
+          const std::string text = absl::StrCat("listens on ", absl::StrJoin(addresses, ", "));
+          if (outward) return Good(text);
+          return balancer.empty() ? Bad(text)
+                                  : Good(absl::StrCat(text, ", and ", balancer, " reaches it all the same"));
         });
       },
       "reachable from other hosts", "only reachable from the host itself");
@@ -208,10 +199,10 @@ Verdict HttpAnswers(const CheckInput& input, const v1::ResourceDescription& reso
         if (host == nullptr) return NotSeen("its agent has not sent a health request");
         const v1::HttpFact* const http = HttpOf(*host, resource);
         if (http == nullptr) return NotSeen("the description has no health request");
-        if (!http->error().empty()) return SeenAs(http->healthy(), http->error());
-        return SeenAs(http->healthy(),
-                      absl::StrCat("HTTP ", http->status(), " in ", http->latency_us() / 1000, " ms",
-                                   http->body_matches() == v1::ANSWER_NO ? ", its body does not match" : ""));
+        if (!http->error().empty()) return Seen{http->healthy(), http->error()};
+        return Seen{http->healthy(),
+                    absl::StrCat("HTTP ", http->status(), " in ", http->latency_us() / 1000, " ms",
+                                 http->body_matches() == v1::ANSWER_NO ? ", its body does not match" : "")};
       },
       "answers as described on every node", "does not answer as described");
 }

@@ -84,8 +84,8 @@ Verdict OnEachServer(const CheckInput& input,
             continue;
           }
           const Seen shown = look(backend, *server, node);
-          if (shown.known && shown.good) continue;
-          (shown.known ? bad : unknown).push_back(absl::StrCat(server->server(), " ", shown.text));
+          if (shown.good == v1::ANSWER_YES) continue;
+          (shown.good == v1::ANSWER_NO ? bad : unknown).push_back(absl::StrCat(server->server(), " ", shown.text));
         }
         if (seen == 0) return NotSeen("HAProxy reported no server of this backend");
         return Worst(bad, unknown, Good(absl::StrCat(seen, " servers")));
@@ -137,7 +137,7 @@ Verdict Addresses(const CheckInput& input) {
       input,
       [&](const Backend& backend, const v1::LbServerFact& server, const std::string& node) {
         const Serving leads = LeadsTo(input.view, backend.described->host(), server, node);
-        if (leads.answer != v1::ANSWER_YES) return SeenAs(leads.answer, leads.detail);
+        if (leads.answer != v1::ANSWER_YES) return Seen{leads.answer, leads.detail};
         for (const v1::LbServerFact* const other : backend.servers) {
           const bool is_same = other->address() == server.address() && other->port() == server.port();
           if (!is_same || server.address().empty() || other->server() == server.server()) continue;
@@ -164,7 +164,7 @@ Verdict Up(const CheckInput& input) {
         if (is_said) return Good("");
         const Serving fits = is_known ? ServerFits(server, *resource, started, node)
                                       : Serving{TakesTraffic(server), StateWords(server)};
-        return SeenAs(fits.answer, absl::StrCat("is ", fits.detail));
+        return Seen{fits.answer, absl::StrCat("is ", fits.detail)};
       },
       "every server is up", "a server is down, or up without an instance");
 }
@@ -213,7 +213,7 @@ Verdict Reach(const CheckInput& input) {
   for (const TrafficLook& look : input.traffic) {
     const v1::VerifyFinding finding = JudgeReach(look.question, look.reach);
     verdict.evidence.emplace_back(look.question.traffic.url(), finding.detail());
-    if (finding.passed() == v1::ANSWER_NO || verdict.passed == v1::ANSWER_YES) verdict.passed = finding.passed();
+    verdict.passed = Both(verdict.passed, finding.passed());
   }
   verdict.summary = verdict.passed == v1::ANSWER_YES  ? "every node answers through every load balancer"
                     : verdict.passed == v1::ANSWER_NO ? "not every node answers through every load balancer"

@@ -122,11 +122,6 @@ Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& reso
       "nodes answer from their own cached copies, and updates are lost,");
 }
 
-std::string Property(const v1::SessionConfigurationFact& sessions, const std::string& name) {
-  const v1::SettingFact* const property = FindBy(sessions.properties(), &v1::SettingFact::name, name);
-  return property == nullptr ? "" : property->value();
-}
-
 Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
   if (Alone(input) || !NoAffinity(resource)) return Passed("affinity keeps each session on one node");
@@ -134,7 +129,7 @@ Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource
       input, resource,
       [](const v1::SessionConfigurationFact& sessions) {
         if (!IsExternal(sessions.store())) return Good(Words(sessions));
-        const std::string flush = Property(sessions, "jetty.session.flushOnResponseCommit");
+        const std::string flush = SettingOf(sessions.properties(), "jetty.session.flushOnResponseCommit").value_or("");
         return flush == "true" ? Good("flushOnResponseCommit=true")
                                : Bad(absl::StrCat("flushOnResponseCommit=", flush.empty() ? "not set" : flush));
       },
@@ -181,8 +176,7 @@ Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& r
           return NotSeen("the store's address is unknown; set sessions.store_address in the description");
         }
         std::vector<std::string> texts;
-        bool known = true;
-        bool good = true;
+        v1::Answer reachable = v1::ANSWER_YES;
         for (const v1::StoreFact& store : inspected.stores()) {
           // The kind is what Jetty's configuration says.
           const std::string where = absl::StrCat(NoneOfJettys(resource) ? "" : store.kind() + " ", store.address());
@@ -190,12 +184,9 @@ Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& r
                               ? absl::StrCat(where, " in ", store.latency_us() / 1000, ".",
                                              store.latency_us() / 100 % 10, " ms")
                               : absl::StrCat(where, ": ", store.error().empty() ? "unknown" : store.error()));
-          known = known && store.reachable() != v1::ANSWER_UNSPECIFIED;
-          good = good && store.reachable() != v1::ANSWER_NO;
+          reachable = Both(reachable, store.reachable());
         }
-        const std::string text = absl::StrJoin(texts, "; ");
-        if (!good) return Bad(text);
-        return known ? Good(text) : NotSeen(text);
+        return Seen{reachable, absl::StrJoin(texts, "; ")};
       },
       "every node can reach the store", "the store does not answer");
 }
@@ -240,7 +231,7 @@ Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resourc
                                                  : absl::StrCat("; ", sum.failures, " failed: ", sum.first_failure));
     }
     verdict.evidence.emplace_back(look.question.traffic.url(), text);
-    if (answer == v1::ANSWER_NO || verdict.passed == v1::ANSWER_YES) verdict.passed = answer;
+    verdict.passed = Both(verdict.passed, answer);
   }
   verdict.summary = verdict.passed == v1::ANSWER_YES  ? may_move ? "sessions are kept, whichever node answers"
                                                                  : "clients stay on the node that has their session"

@@ -41,7 +41,7 @@ Verdict OnEachUnit(const CheckInput& input, const v1::ResourceDescription& resou
 // A setting is good where it is one of `values`; or, without `is_among`, where it is none of them.
 UnitLook Setting(const std::string& name, bool is_among, const std::set<std::string>& values) {
   return [=](const v1::UnitSettingsFact& unit) {
-    const std::optional<std::string> value = SettingOf(unit, name);
+    const std::optional<std::string> value = SettingOf(unit.settings(), name);
     if (!value.has_value()) return NotSeen(absl::StrCat("systemd does not report ", name));
     const std::string text = absl::StrCat(name, "=", *value);
     return values.contains(*value) == is_among ? Good(text) : Bad(text);
@@ -140,7 +140,7 @@ Verdict StopTimeout(const CheckInput& input, const v1::ResourceDescription& reso
   return OnEachUnit(
       input, resource, NodesOf(input),
       [&](const v1::UnitSettingsFact& unit) {
-        const std::string own = SettingOf(unit, "TimeoutStopUSec").value_or("");
+        const std::string own = SettingOf(unit.settings(), "TimeoutStopUSec").value_or("");
         int64_t microseconds = 0;
         if (own == "infinity") return Bad("TimeoutStopSec=infinity");
         if (!absl::SimpleAtoi(own, &microseconds)) return NotSeen("systemd does not report TimeoutStopUSec");

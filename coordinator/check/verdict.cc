@@ -25,13 +25,9 @@ Verdict Failed(Verdict verdict, std::string summary, const std::set<std::string>
   return {v1::ANSWER_NO, std::move(summary), {hosts.begin(), hosts.end()}, std::move(verdict.evidence)};
 }
 
-Seen Good(std::string text) { return {true, true, std::move(text)}; }
-Seen Bad(std::string text) { return {true, false, std::move(text)}; }
-Seen NotSeen(std::string why) { return {false, false, std::move(why)}; }
-
-Seen SeenAs(v1::Answer answer, std::string text) {
-  return {answer == v1::ANSWER_YES || answer == v1::ANSWER_NO, answer == v1::ANSWER_YES, std::move(text)};
-}
+Seen Good(std::string text) { return {v1::ANSWER_YES, std::move(text)}; }
+Seen Bad(std::string text) { return {v1::ANSWER_NO, std::move(text)}; }
+Seen NotSeen(std::string why) { return {v1::ANSWER_UNSPECIFIED, std::move(why)}; }
 
 Seen Worst(const std::vector<std::string>& bad, const std::vector<std::string>& unknown, Seen good) {
   if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
@@ -47,22 +43,11 @@ Verdict OnEach(const std::vector<std::string>& hosts, const std::function<Seen(c
   for (const std::string& host : hosts) {
     const Seen seen = look(host);
     if (!seen.text.empty()) evidence.emplace_back(host, seen.text);
-    if (!seen.known) {
-      unknown.push_back(host);
-    } else if (!seen.good) {
-      bad.push_back(host);
-    }
+    if (seen.good != v1::ANSWER_YES) (seen.good == v1::ANSWER_NO ? bad : unknown).push_back(host);
   }
-  Verdict verdict = Passed(when_good);
-  if (!bad.empty()) {
-    verdict = Failed(when_bad + On(bad));
-    verdict.hosts = std::move(bad);
-  } else if (!unknown.empty()) {
-    verdict = Unknown("unknown" + On(unknown));
-    verdict.hosts = std::move(unknown);
-  }
-  verdict.evidence = std::move(evidence);
-  return verdict;
+  if (!bad.empty()) return {v1::ANSWER_NO, when_bad + On(bad), bad, evidence};
+  if (!unknown.empty()) return {v1::ANSWER_UNSPECIFIED, "unknown" + On(unknown), unknown, evidence};
+  return {v1::ANSWER_YES, when_good, {}, evidence};
 }
 
 Verdict OnEachInspected(const CheckInput& input, const v1::ResourceDescription& resource,
@@ -93,27 +78,25 @@ std::vector<std::string> Differing(const ValuesByName& values, const std::vector
 Verdict SameOnAll(const std::vector<std::string>& hosts,
                   const std::function<std::optional<std::string>(const std::string& host)>& value,
                   const std::string& what) {
-  std::map<std::string, std::vector<std::string>> by_value;
+  std::set<std::string> values;
   std::vector<std::string> unknown;
   std::vector<std::pair<std::string, std::string>> evidence;
   for (const std::string& host : hosts) {
     const std::optional<std::string> seen = value(host);
     evidence.emplace_back(host, seen.value_or("unknown"));
     if (seen.has_value()) {
-      by_value[*seen].push_back(host);
+      values.insert(*seen);
     } else {
       unknown.push_back(host);
     }
   }
-  Verdict verdict = Passed(absl::StrCat(what, by_value.empty() ? "" : absl::StrCat(": ", by_value.begin()->first)));
-  if (by_value.size() > 1) {
-    verdict = Failed(absl::StrCat(what, ": ", by_value.size(), " different values"));
-  } else if (!unknown.empty() || hosts.empty()) {
-    verdict = Unknown(absl::StrCat(what, ": unknown", unknown.empty() ? "" : On(unknown)));
-    verdict.hosts = std::move(unknown);
+  if (values.size() > 1)
+    return {v1::ANSWER_NO, absl::StrCat(what, ": ", values.size(), " different values"), {}, evidence};
+  if (!unknown.empty() || hosts.empty()) {
+    return {v1::ANSWER_UNSPECIFIED, absl::StrCat(what, ": unknown", unknown.empty() ? "" : On(unknown)), unknown,
+            evidence};
   }
-  verdict.evidence = std::move(evidence);
-  return verdict;
+  return {v1::ANSWER_YES, absl::StrCat(what, ": ", *values.begin()), {}, evidence};
 }
 
 std::vector<std::string> Nodes(const CheckInput& input) {
@@ -142,14 +125,12 @@ const HostView* FreshHost(const CheckInput& input, const std::string& host, absl
 }
 
 const v1::ClusterFact* DcCluster(const CheckInput& input) {
-  const std::string dc = QuorateDc(input.view);
-  const HostView* const host = dc.empty() ? nullptr : FreshHost(input, dc, &Freshness::cluster);
+  const HostView* const host = FreshHost(input, QuorateDc(input.view), &Freshness::cluster);
   return host == nullptr ? nullptr : &host->report.cluster();
 }
 
 const v1::CibFact* DcCib(const CheckInput& input) {
-  const std::string dc = QuorateDc(input.view);
-  const HostView* const host = dc.empty() ? nullptr : FreshHost(input, dc, &Freshness::cib);
+  const HostView* const host = FreshHost(input, QuorateDc(input.view), &Freshness::cib);
   return host == nullptr || !host->report.cib().error().empty() ? nullptr : &host->report.cib();
 }
 
@@ -173,8 +154,8 @@ std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
   return inspection->error().empty() ? "the inspection did not report it" : inspection->error();
 }
 
-std::optional<std::string> SettingOf(const v1::UnitSettingsFact& unit, const std::string& name) {
-  const v1::SettingFact* const setting = FindBy(unit.settings(), &v1::SettingFact::name, name);
+std::optional<std::string> SettingOf(const SettingFacts& settings, const std::string& name) {
+  const v1::SettingFact* const setting = FindBy(settings, &v1::SettingFact::name, name);
   return setting == nullptr ? std::nullopt : std::optional(setting->value());
 }
 

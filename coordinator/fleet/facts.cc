@@ -159,9 +159,7 @@ v1::Answer PortsBound(const HostView& host, const v1::ResourceDescription& resou
   v1::Answer all = v1::ANSWER_YES;
   for (const uint32_t port : resource.ports()) {
     const v1::PortFact* const fact = PortOf(host, resource, port);
-    const v1::Answer bound = fact == nullptr ? v1::ANSWER_UNSPECIFIED : fact->bound_by_unit();
-    if (bound == v1::ANSWER_NO) return v1::ANSWER_NO;
-    if (bound != v1::ANSWER_YES) all = v1::ANSWER_UNSPECIFIED;
+    all = Both(all, fact == nullptr ? v1::ANSWER_UNSPECIFIED : fact->bound_by_unit());
   }
   return all;
 }

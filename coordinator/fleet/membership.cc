@@ -14,6 +14,10 @@ const v1::ClusterNodeFact* FindMember(const Members& members, const std::string&
 
 bool IsWhole(const v1::ClusterNodeFact& member) { return member.online() && !member.pending() && !member.unclean(); }
 
+bool HasFlag(const v1::QuorumFact& quorum, const std::string& flag) {
+  return std::find(quorum.flags().begin(), quorum.flags().end(), flag) != quorum.flags().end();
+}
+
 bool HasLeft(const ClusterView& view, const std::string& host) {
   const auto known = view.nodes.find(host);
   const std::string dc = QuorateDc(view);

@@ -16,6 +16,9 @@ const v1::ClusterNodeFact* FindMember(const Members& members, const std::string&
 // Online, and neither joining nor to be fenced.
 bool IsWhole(const v1::ClusterNodeFact& member);
 
+// As corosync-quorumtool names them: "2Node", "Qdevice".
+bool HasFlag(const v1::QuorumFact& quorum, const std::string& flag);
+
 // A host of the view that was taken out of its cluster for good: neither the DC with quorum nor the description names
 // it, and its agent is not connected. One that is only off is still named.
 bool HasLeft(const ClusterView& view, const std::string& host);

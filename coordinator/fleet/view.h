@@ -106,6 +106,9 @@ std::string WhyNotConnected(const ClusterView& view, const HostView& host);
 // A clone's instances may be numbered: "jetty:1" is one of "jetty".
 std::string PrimitiveOf(const std::string& instance);
 
+// NO where either is; otherwise unknown where either is.
+inline v1::Answer Both(v1::Answer a, v1::Answer b) { return a == v1::ANSWER_YES || b == v1::ANSWER_NO ? b : a; }
+
 // The first of `all` whose `key` is `wanted`; nullptr: none.
 template <typename Range, typename Key, typename Value>
 const typename Range::value_type* FindBy(const Range& all, Key key, const Value& wanted) {

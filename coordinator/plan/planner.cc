@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/membership.h"
 #include "coordinator/plan/cib_values.h"
 #include "coordinator/plan/resource_plan.h"
 
@@ -78,8 +79,7 @@ void RemarkOnCluster(const std::set<std::string>& allowed, const v1::ClusterFact
 }
 
 void RemarkOnMissingFencing(const v1::FencingConsent& accepted, const v1::ClusterFact& cluster, Plan* plan) {
-  const auto& flags = cluster.quorum().flags();
-  if (cluster.stonith_enabled() || std::find(flags.begin(), flags.end(), "2Node") == flags.end()) return;
+  if (cluster.stonith_enabled() || !HasFlag(cluster.quorum(), "2Node")) return;
   plan->remarks.push_back(absl::StrCat(
       "two nodes without fencing, accepted by ", accepted.by(), " (", accepted.reason(),
       "): if the connection between them fails, each continues as if the other were down, also during drills and "

@@ -253,15 +253,6 @@ void JudgeRoute(const ClusterView& view, absl::Time since, absl::Time now, v1::R
   }
 }
 
-v1::Answer Overall(const v1::RouteShowResponse& picture) {
-  v1::Answer all = v1::ANSWER_YES;
-  for (const v1::RouteFinding& finding : picture.findings()) {
-    if (finding.agrees() == v1::ANSWER_NO) return v1::ANSWER_NO;
-    all = v1::ANSWER_UNSPECIFIED;
-  }
-  return all;
-}
-
 }  // namespace
 
 v1::RouteShowResponse ShowRoute(const ClusterView& view, absl::Time since, absl::Time now) {
@@ -286,7 +277,9 @@ v1::RouteShowResponse ShowRoute(const ClusterView& view, absl::Time since, absl:
   }
   AddUnmapped(view, since, &picture);
   JudgeRoute(view, since, now, &picture);
-  picture.set_agrees(Overall(picture));
+  picture.set_agrees(v1::ANSWER_YES);
+  for (const v1::RouteFinding& finding : picture.findings())
+    picture.set_agrees(Both(picture.agrees(), finding.agrees()));
   return picture;
 }
 

@@ -225,10 +225,7 @@ std::vector<v1::VerifyFinding> JudgeCluster(const ClusterView& view, absl::Time 
 
 v1::Answer Overall(const std::vector<v1::VerifyFinding>& findings) {
   v1::Answer overall = v1::ANSWER_YES;
-  for (const v1::VerifyFinding& finding : findings) {
-    if (finding.passed() == v1::ANSWER_NO) return v1::ANSWER_NO;
-    if (finding.passed() != v1::ANSWER_YES) overall = v1::ANSWER_UNSPECIFIED;
-  }
+  for (const v1::VerifyFinding& finding : findings) overall = Both(overall, finding.passed());
   return overall;
 }
 

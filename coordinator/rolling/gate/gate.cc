@@ -285,10 +285,6 @@ class Gate : private GateParts {
   }
 };
 
-bool HasFlag(const v1::QuorumFact& quorum, const std::string& flag) {
-  return std::find(quorum.flags().begin(), quorum.flags().end(), flag) != quorum.flags().end();
-}
-
 }  // namespace
 
 std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing) {
