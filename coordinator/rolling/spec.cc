@@ -45,22 +45,19 @@ absl::Duration DefaultDrain(const v1::DrillSpec& spec) {
   return std::clamp(wanted, kDefaultDrain, kLongestLease / 2);
 }
 
+// `most_is` says where the most comes from.
 absl::Status CheckDuration(absl::string_view field, const google::protobuf::Duration& value, absl::Duration least,
-                           absl::Duration most) {
+                           absl::Duration most, absl::string_view most_is = "") {
   const absl::Duration duration = FromProto(value);
   if (duration >= least && duration <= most) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(field, " is ", absl::FormatDuration(duration), "; it may be ",
-                                                 absl::FormatDuration(least), " to ", absl::FormatDuration(most)));
+                                                 absl::FormatDuration(least), " to ", absl::FormatDuration(most),
+                                                 most_is.empty() ? "" : ", ", most_is));
 }
 
 absl::Duration TimeForOthers(const v1::ClusterDescription& description, const v1::DrillSpec& spec) {
   if (!TakesWholeNodes(spec) || description.resources().empty()) return absl::ZeroDuration();
   return (description.resources_size() - 1) * kStepForEachOther;
-}
-
-// Says what the most is.
-absl::Status WithHint(const absl::Status& status, absl::string_view most) {
-  return absl::InvalidArgumentError(absl::StrCat(status.message(), ", ", most));
 }
 
 constexpr absl::Duration kDefaultBake = absl::Seconds(10);
@@ -252,11 +249,8 @@ absl::Status CheckRolloutSpec(const v1::ClusterDescription& description, const v
     return archive;
   }
   if (absl::Status canaries = CheckCanaries(description, spec); !canaries.ok()) return canaries;
-  const absl::Duration bake = FromProto(rollout.bake());
-  if (bake < absl::ZeroDuration() || bake > kLongestBake) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("bake is ", absl::FormatDuration(bake), "; it may be 0 to ", absl::FormatDuration(kLongestBake)));
-  }
+  const absl::Status bake = CheckDuration("bake", rollout.bake(), absl::ZeroDuration(), kLongestBake);
+  if (!bake.ok()) return bake;
   if (rollout.max_unavailable() == 0 || rollout.max_unavailable() > kMostUnavailable) {
     return absl::InvalidArgumentError(
         absl::StrCat("max_unavailable is ", rollout.max_unavailable(), "; it may be 1 to ", kMostUnavailable));
@@ -358,23 +352,19 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
   }
   // Shorter, and a hold would not outlast the act's own window; longer, and a forgotten node would stay out for it.
   absl::Status status = CheckDuration("lease", spec.lease(), absl::Seconds(40), kLongestLease);
-  if (!status.ok()) return status;
-  status = CheckDuration("drain_deadline", spec.drain_deadline(), absl::ZeroDuration(), FromProto(spec.lease()) / 2);
-  if (!status.ok()) return WithHint(status, "half of the lease");
+  const absl::Duration lease = FromProto(spec.lease());
   const absl::Duration drain = FromProto(spec.drain_deadline());
-  status = CheckDuration("drain_min", spec.drain_min(), absl::ZeroDuration(), drain);
-  if (!status.ok()) return WithHint(status, "drain_deadline");
-  status = CheckDuration("drain_idle", spec.drain_idle(), absl::ZeroDuration(), drain);
-  if (!status.ok()) return WithHint(status, "drain_deadline");
-  status = CheckDuration("step_deadline", spec.step_deadline(), absl::Seconds(5), kLongestStep);
-  if (!status.ok()) return status;
-  status = CheckDuration("gate_deadline", spec.gate_deadline(), absl::Seconds(1), absl::Minutes(30));
-  if (!status.ok()) return status;
+  status.Update(
+      CheckDuration("drain_deadline", spec.drain_deadline(), absl::ZeroDuration(), lease / 2, "half of the lease"));
+  status.Update(CheckDuration("drain_min", spec.drain_min(), absl::ZeroDuration(), drain, "drain_deadline"));
+  status.Update(CheckDuration("drain_idle", spec.drain_idle(), absl::ZeroDuration(), drain, "drain_deadline"));
+  status.Update(CheckDuration("step_deadline", spec.step_deadline(), absl::Seconds(5), kLongestStep));
+  status.Update(CheckDuration("gate_deadline", spec.gate_deadline(), absl::Seconds(1), absl::Minutes(30)));
   if (spec.has_change_timeout()) {
-    status = CheckDuration("change_timeout", spec.change_timeout(), kPcsActionTimeout, kLongestChange);
-    if (!status.ok()) return status;
+    status.Update(CheckDuration("change_timeout", spec.change_timeout(), kPcsActionTimeout, kLongestChange));
   }
-  return CheckDuration("baseline", spec.baseline(), absl::ZeroDuration(), absl::Minutes(10));
+  status.Update(CheckDuration("baseline", spec.baseline(), absl::ZeroDuration(), absl::Minutes(10)));
+  return status;
 }
 
 absl::Duration LongestVisit(const v1::DrillSpec& spec) {

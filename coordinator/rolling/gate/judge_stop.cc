@@ -93,9 +93,8 @@ std::string MendingProblem(const Operation& op, const ClusterView& view, const N
   const v1::ResourceDescription* const resource = FindResource(view, op.spec.resource());
   if (dc == nullptr || resource == nullptr) return "";
   const v1::ClusterFact& fact = dc->report.cluster();
-  for (const v1::ClusterNodeFact& node : fact.nodes()) {
-    if (node.name() != visit.node) continue;
-    if (node.unclean()) return absl::StrCat("node ", visit.node, " is unclean");
+  if (const v1::ClusterNodeFact* const node = FindMember(fact.nodes(), visit.node)) {
+    if (node->unclean()) return absl::StrCat("node ", visit.node, " is unclean");
     if (IsAway(fact, visit.node))
       return absl::StrCat("node ", visit.node, " went offline, into standby or into maintenance");
   }

@@ -12,6 +12,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr char kPart[] = "-part";
+constexpr char kTry[] = "-try";
 
 bool Pauses(const Operation& rollout, v1::OperationState outcome) {
   return outcome == v1::OPERATION_STATE_FAILED && rollout.spec.rollout().on_failure() == v1::ON_FAILURE_PAUSE;
@@ -48,21 +49,23 @@ std::string RollbackRemark(const Operation& rollout) {
                       back, "'");
 }
 
-// The number of a part, and where its suffix begins; 1 and the whole id for a rollout that goes on with none.
+// The number of a part or a try, and where its suffix begins; 1 and the whole id for a rollout that goes on with none.
 struct Part {
   int number = 1;
   std::string::size_type suffix = std::string::npos;
 };
 
-Part PartOf(const std::string& id) {
-  Part part;
-  const std::string::size_type at = id.rfind(kPart);
-  if (at == std::string::npos) return part;
+Part PartOf(const std::string& id, const std::string& word) {
+  const std::string::size_type at = id.rfind(word);
+  if (at == std::string::npos) return {};
   int number = 0;
-  if (!absl::SimpleAtoi(id.substr(at + sizeof(kPart) - 1), &number) || number < 2) return part;
-  part.number = number;
-  part.suffix = at;
-  return part;
+  if (!absl::SimpleAtoi(id.substr(at + word.size()), &number) || number < 2) return {};
+  return {number, at};
+}
+
+std::string NextId(const std::string& id, const std::string& word) {
+  const Part part = PartOf(id, word);
+  return absl::StrCat(id.substr(0, part.suffix), word, part.number + 1);
 }
 
 }  // namespace
@@ -92,13 +95,12 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   return spec;
 }
 
-std::string NextPartId(const std::string& rollout_id) {
-  const Part part = PartOf(rollout_id);
-  return absl::StrCat(rollout_id.substr(0, part.suffix), kPart, part.number + 1);
-}
+std::string NextPartId(const std::string& rollout_id) { return NextId(rollout_id, kPart); }
+std::string NextTryId(const std::string& rollback_id) { return NextId(rollback_id, kTry); }
+int TryOf(const std::string& rollback_id) { return PartOf(rollback_id, kTry).number; }
 
 std::string EarlierPartId(const std::string& rollout_id) {
-  const Part part = PartOf(rollout_id);
+  const Part part = PartOf(rollout_id, kPart);
   if (part.number == 1) return "";
   const std::string first = rollout_id.substr(0, part.suffix);
   return part.number == 2 ? first : absl::StrCat(first, kPart, part.number - 1);

@@ -22,6 +22,9 @@ std::string EarlierPartId(const std::string& rollout_id);
 
 // The id of the rollback that follows a failed rollout; the same whoever asks, so that it is begun once.
 std::string FollowingRollbackId(const std::string& rollout_id);
+// Its tries are "ID", which is try 1, "ID-try2", and so on.
+std::string NextTryId(const std::string& rollback_id);
+int TryOf(const std::string& rollback_id);
 
 // For a rollout that ends now and has failed: what comes next, in one line. Empty where nothing does.
 std::string PauseRemark(const Operation& rollout, v1::OperationState outcome);

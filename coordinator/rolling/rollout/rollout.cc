@@ -97,21 +97,15 @@ bool Staged(const std::string& node, Turn* turn) {
   return true;
 }
 
-// The lease that keeps the instance of `node` down; nullptr: there is none.
-const Lease* HoldOf(const std::vector<Lease>& leases, const std::string& node) {
-  for (const Lease& lease : leases) {
-    if (lease.in_cib && lease.node == node && !lease.never_in_force) return &lease;
-  }
-  return nullptr;
-}
-
 // Until when the instance is sure to stay down, by the node's own clock; nullopt: it is not sure at all.
 std::optional<absl::Time> HeldUntil(const NodeVisit& visit, Turn* turn) {
   if (!turn->op.spec.rollout().catches_up()) {
-    const std::vector<Lease> leases = LeasesOf(turn->op);
-    const Lease* const hold = HoldOf(leases, visit.node);
-    // It ends by the DC's clock, and the node judges by its own.
-    return hold == nullptr ? std::nullopt : std::make_optional(hold->earliest_end - kClockTolerance);
+    for (const Lease& lease : LeasesOf(turn->op)) {
+      // It ends by the DC's clock, and the node judges by its own.
+      if (lease.in_cib && lease.node == visit.node && !lease.never_in_force)
+        return lease.earliest_end - kClockTolerance;
+    }
+    return std::nullopt;
   }
   // The cluster's rule has no end, and nobody but us, who hold the lock, changes it.
   const absl::Time since = turn->op.Since(visit, v1::NODE_STEP_GATE);

@@ -19,16 +19,7 @@
 namespace jettyfleet {
 namespace {
 
-constexpr char kTry[] = "-try";
 constexpr int kMostTries = 3;
-
-// 1 for the first, whose id has no number.
-int TryOf(const std::string& id) {
-  const std::string::size_type at = id.rfind(kTry);
-  int number = 0;
-  if (at == std::string::npos || !absl::SimpleAtoi(id.substr(at + sizeof(kTry) - 1), &number)) return 1;
-  return std::max(number, 1);
-}
 
 struct Choice {
   bool is_seen = false;          // all that it depends on
@@ -207,12 +198,6 @@ std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   v1::DrillSpec spec = rollback.spec;
   spec.mutable_nodes()->Assign(left.begin(), left.end());
   return spec;
-}
-
-std::string NextTryId(const std::string& rollback_id) {
-  const int last = TryOf(rollback_id);
-  const std::string first = last == 1 ? rollback_id : rollback_id.substr(0, rollback_id.rfind(kTry));
-  return absl::StrCat(first, kTry, last + 1);
 }
 
 }  // namespace jettyfleet

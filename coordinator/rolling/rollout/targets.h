@@ -37,7 +37,6 @@ bool JudgeLeftOut(Turn* turn);
 // come to, or else those that it could not change. Nothing where all have what they had, where an operator ended it,
 // and after three tries; nor where an operator asked for it and it was refused.
 std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback);
-std::string NextTryId(const std::string& rollback_id);
 
 }  // namespace jettyfleet
 

@@ -183,13 +183,9 @@ std::vector<v1::Surprise> Surprises(const NodeVisit& visit, const Turn& turn) {
     }
   }
   std::vector<v1::Surprise> surprises = CompareTransition(transition, before, after, restarts);
-  surprises.erase(std::remove_if(surprises.begin(), surprises.end(),
-                                 [&own](const v1::Surprise& surprise) {
-                                   const bool is_own =
-                                       surprise.resource() == own.first && surprise.node() == own.second;
-                                   return MayHaveGoneBack(surprise) && !is_own;
-                                 }),
-                  surprises.end());
+  std::erase_if(surprises, [&own](const v1::Surprise& surprise) {
+    return MayHaveGoneBack(surprise) && ResourcePlace(surprise.resource(), surprise.node()) != own;
+  });
   return surprises;
 }
 

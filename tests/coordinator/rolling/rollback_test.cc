@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/spec.h"
 #include "tests/coordinator/rolling/ended_rollout.h"
