@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "coordinator/fleet/servers.h"
 
 namespace jettyfleet {
 namespace {
@@ -52,8 +53,7 @@ bool SameIpAddress(const std::string& a, const std::string& b) { return IsIpAddr
 
 Serving LeadsTo(const ClusterView& view, const std::string& balancer, const v1::LbServerFact& server,
                 const std::string& node) {
-  const auto found = view.description.addresses().find(node);
-  const std::string described = found == view.description.addresses().end() ? "" : found->second;
+  const std::string described = DescribedAddress(view, node);
   const std::string& address = server.address();
   const bool is_its_own = TellsAddresses(view, node) && Has(view.nodes.at(node), address);
   const std::string at = is_its_own ? node : NodeAt(view, balancer, address);

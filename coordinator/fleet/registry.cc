@@ -34,6 +34,11 @@ void Upsert(const Facts& changed, Facts* facts, SameKey same_key) {
   }
 }
 
+template <typename Facts, typename IsGone>
+void EraseIf(Facts* facts, IsGone is_gone) {
+  facts->erase(std::remove_if(facts->begin(), facts->end(), is_gone), facts->end());
+}
+
 void MoveBackHost(absl::Duration by, HostView* host) {
   Freshness& fresh = host->fresh;
   for (absl::Time* const time : {&host->connected_at, &host->last_heard_at, &fresh.cluster, &fresh.cib, &fresh.units,
@@ -228,10 +233,7 @@ void Registry::TakeChange(const HostKey& key, const v1::HostChange& change, absl
   Upsert(change.units(), report.mutable_units(),
          [](const v1::UnitFact& a, const v1::UnitFact& b) { return a.unit() == b.unit(); });
   for (const std::string& gone : change.units_gone()) {
-    auto* const units = report.mutable_units();
-    units->erase(
-        std::remove_if(units->begin(), units->end(), [&](const v1::UnitFact& unit) { return unit.unit() == gone; }),
-        units->end());
+    EraseIf(report.mutable_units(), [&](const v1::UnitFact& unit) { return unit.unit() == gone; });
   }
   Upsert(change.ports(), report.mutable_ports(), [](const v1::PortFact& a, const v1::PortFact& b) {
     return a.resource() == b.resource() && a.port() == b.port();
@@ -239,16 +241,12 @@ void Registry::TakeChange(const HostKey& key, const v1::HostChange& change, absl
   const auto same_resource = [](const v1::HttpFact& a, const v1::HttpFact& b) { return a.resource() == b.resource(); };
   Upsert(change.http(), report.mutable_http(), same_resource);
   Upsert(change.next(), report.mutable_next(), same_resource);
-  Upsert(change.lb_servers(), report.mutable_lb_servers(), [](const v1::LbServerFact& a, const v1::LbServerFact& b) {
+  const auto same_server = [](const v1::LbServerFact& a, const v1::LbServerFact& b) {
     return a.backend() == b.backend() && a.server() == b.server();
-  });
+  };
+  Upsert(change.lb_servers(), report.mutable_lb_servers(), same_server);
   for (const v1::LbServerFact& gone : change.lb_servers_gone()) {
-    auto* const servers = report.mutable_lb_servers();
-    servers->erase(std::remove_if(servers->begin(), servers->end(),
-                                  [&](const v1::LbServerFact& server) {
-                                    return server.backend() == gone.backend() && server.server() == gone.server();
-                                  }),
-                   servers->end());
+    EraseIf(report.mutable_lb_servers(), [&](const v1::LbServerFact& server) { return same_server(server, gone); });
   }
   Upsert(change.evidence(), report.mutable_evidence(),
          [](const v1::EvidenceFact& a, const v1::EvidenceFact& b) { return a.id() == b.id(); });

@@ -14,24 +14,21 @@ namespace {
 
 constexpr int kShownJournalLines = 3;
 
-Serving Said(v1::Answer answer, std::string detail) { return {answer, std::move(detail)}; }
-
 Serving PortServes(const v1::PortFact* fact, uint32_t port) {
   if (fact == nullptr || fact->bound() == v1::ANSWER_UNSPECIFIED) {
     const std::string why = fact == nullptr ? "" : fact->error();
-    return Said(v1::ANSWER_UNSPECIFIED,
-                absl::StrCat("port ", port, " could not be observed", why.empty() ? "" : ": ", why));
+    return {v1::ANSWER_UNSPECIFIED,
+            absl::StrCat("port ", port, " could not be observed", why.empty() ? "" : ": ", why)};
   }
-  if (fact->bound() == v1::ANSWER_NO)
-    return Said(v1::ANSWER_NO, absl::StrCat("unit active, port ", port, " not bound"));
-  if (fact->bound_by_unit() == v1::ANSWER_YES) return Said(v1::ANSWER_YES, "");
+  if (fact->bound() == v1::ANSWER_NO) return {v1::ANSWER_NO, absl::StrCat("unit active, port ", port, " not bound")};
+  if (fact->bound_by_unit() == v1::ANSWER_YES) return {v1::ANSWER_YES, ""};
   std::string owner;
   for (const v1::ListenerFact& listener : fact->listeners()) {
     if (listener.owned_by_unit() != v1::ANSWER_YES) owner = listener.owner();
   }
-  return Said(fact->bound_by_unit(),
-              absl::StrCat("port ", port, " is held by ", owner.empty() ? "an unknown process" : owner,
-                           fact->bound_by_unit() == v1::ANSWER_NO ? ", not by the unit" : ""));
+  return {fact->bound_by_unit(),
+          absl::StrCat("port ", port, " is held by ", owner.empty() ? "an unknown process" : owner,
+                       fact->bound_by_unit() == v1::ANSWER_NO ? ", not by the unit" : "")};
 }
 
 }  // namespace
@@ -83,22 +80,22 @@ Serving ServerFits(const v1::LbServerFact& fact, const v1::ResourceDescription& 
   const std::string words = StateWords(fact);
   if (started.count(node) > 0 || state == v1::LbServerFact::SERVER_STATE_UNSPECIFIED ||
       state == v1::LbServerFact::SERVER_STATE_OUT) {
-    return Said(TakesTraffic(fact), words);
+    return {TakesTraffic(fact), words};
   }
   const bool gets_clients =
       state == v1::LbServerFact::SERVER_STATE_IN_SERVICE || state == v1::LbServerFact::SERVER_STATE_NOT_CHECKED;
   if (!gets_clients && IsSpare(resource, started, node)) {
-    return Said(v1::ANSWER_YES, absl::StrCat(words, "; ", node, " is a spare node: clone.max instances run elsewhere"));
+    return {v1::ANSWER_YES, absl::StrCat(words, "; ", node, " is a spare node: clone.max instances run elsewhere")};
   }
-  return Said(v1::ANSWER_NO, absl::StrCat("ready (", words, "), but the cluster runs no instance on ", node));
+  return {v1::ANSWER_NO, absl::StrCat("ready (", words, "), but the cluster runs no instance on ", node)};
 }
 
 Serving NodeServes(const HostView& host, const v1::ResourceDescription& resource, absl::Time since) {
-  if (!host.connected) return Said(v1::ANSWER_UNSPECIFIED, "its agent is not connected");
+  if (!host.connected) return {v1::ANSWER_UNSPECIFIED, "its agent is not connected"};
   const v1::UnitFact* const unit = FindBy(host.report.units(), &v1::UnitFact::unit, resource.unit() + ".service");
   if (unit == nullptr || unit->active_state().empty() || host.fresh.units < since) {
-    return Said(v1::ANSWER_UNSPECIFIED,
-                unit != nullptr && !unit->error().empty() ? unit->error() : "its unit has not been observed yet");
+    return {v1::ANSWER_UNSPECIFIED,
+            unit != nullptr && !unit->error().empty() ? unit->error() : "its unit has not been observed yet"};
   }
   if (unit->active_state() != "active") {
     const std::string result = unit->result().empty() ? "" : absl::StrCat(" (", unit->result(), ")");
@@ -107,21 +104,21 @@ Serving NodeServes(const HostView& host, const v1::ResourceDescription& resource
     const auto last = lines.end() - std::min(lines.size(), kShownJournalLines);
     const std::string journal =
         lines.empty() ? "" : absl::StrCat("; journal: ", absl::StrJoin(last, lines.end(), " | "));
-    return Said(v1::ANSWER_NO, absl::StrCat("unit ", unit->unit(), " is ", unit->active_state(), result, journal));
+    return {v1::ANSWER_NO, absl::StrCat("unit ", unit->unit(), " is ", unit->active_state(), result, journal)};
   }
   for (const uint32_t port : resource.ports()) {
     Serving bound = PortServes(PortOf(host, resource, port), port);
     if (bound.answer != v1::ANSWER_YES) return bound;
   }
   const v1::HttpFact* const http = HttpOf(host, resource);
-  if (http == nullptr || host.fresh.http < since) return Said(v1::ANSWER_UNSPECIFIED, "HTTP has not been checked yet");
+  if (http == nullptr || host.fresh.http < since) return {v1::ANSWER_UNSPECIFIED, "HTTP has not been checked yet"};
   if (http->healthy() == v1::ANSWER_YES) {
-    return Said(v1::ANSWER_YES,
-                absl::StrCat("active, bound, HTTP ", http->status(), " in ", http->latency_us() / 1000.0, " ms"));
+    return {v1::ANSWER_YES,
+            absl::StrCat("active, bound, HTTP ", http->status(), " in ", http->latency_us() / 1000.0, " ms")};
   }
-  return Said(http->healthy(),
-              absl::StrCat("unit active, port bound, HTTP ",
-                           http->error().empty() ? absl::StrCat("answered ", http->status()) : http->error()));
+  return {http->healthy(),
+          absl::StrCat("unit active, port bound, HTTP ",
+                       http->error().empty() ? absl::StrCat("answered ", http->status()) : http->error())};
 }
 
 }  // namespace jettyfleet

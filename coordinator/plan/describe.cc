@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "common/description/validate.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/health_request.h"
 #include "coordinator/plan/describe_resource.h"
 #include "coordinator/plan/planner.h"
@@ -179,7 +180,7 @@ class Describer {
       *resource->mutable_health() = known->health();
       const std::map<std::string, std::string> headers = HealthHeaders(view_, *known);
       *resource->mutable_health()->mutable_headers() = {headers.begin(), headers.end()};
-      if (SpeaksTls(known->name())) resource->mutable_health()->set_tls(true);
+      if (SpeaksTls(*known)) resource->mutable_health()->set_tls(true);
       return RemarkOnHealth(*known);
     }
     for (const uint32_t port : BoundPorts(jetty)) resource->add_ports(port);
@@ -190,23 +191,20 @@ class Describer {
   }
 
   // Agents find out; load balancers have to be told. Where some nodes speak plain text nothing can be said for all.
-  bool SpeaksTls(const std::string& resource) const {
+  bool SpeaksTls(const v1::ResourceDescription& resource) const {
     bool by_tls = false;
     for (const auto& [node, host] : view_.nodes) {
-      for (const v1::HttpFact& fact : host.report.http()) {
-        if (!host.connected || fact.resource() != resource) continue;
-        if (!fact.tls() && fact.healthy() == v1::ANSWER_YES) return false;
-        by_tls = by_tls || fact.tls();
-      }
+      const v1::HttpFact* const fact = HttpOf(host, resource);
+      if (!host.connected || fact == nullptr) continue;
+      if (!fact->tls() && fact->healthy() == v1::ANSWER_YES) return false;
+      by_tls = by_tls || fact->tls();
     }
     return by_tls;
   }
 
   void RemarkOnHealth(const v1::ResourceDescription& known) {
     for (const auto& [node, host] : view_.nodes) {
-      for (const v1::HttpFact& fact : host.report.http()) {
-        if (host.connected && fact.resource() == known.name() && fact.healthy() == v1::ANSWER_YES) return;
-      }
+      if (host.connected && HttpHealthy(host, known) == v1::ANSWER_YES) return;
     }
     Remark(absl::StrCat(known.name(),
                         ": ports and health were taken from the stored description, but no node answers on ",

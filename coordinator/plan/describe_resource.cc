@@ -31,6 +31,11 @@ constexpr absl::Duration kLongestFailureTimeout = absl::Hours(24);
 constexpr uint32_t kMostClones = 1024;
 constexpr uint32_t kInfinity = 1'000'000;
 
+void Leave(const std::string& id, const std::string& what, Remarks* remarks) {
+  remarks->push_back(
+      absl::StrCat(id, ": ", what, " cannot be expressed in a description; 'apply' leaves it unchanged"));
+}
+
 // Nothing where the CIB states nothing, or, with a remark, what a description cannot say. `what` is "timeout of start".
 std::optional<google::protobuf::Duration> Seconds(const std::string& id, const std::string& what,
                                                   const std::string& text, absl::Duration most, Remarks* remarks) {
@@ -62,9 +67,7 @@ void DescribeMonitor(const v1::PrimitiveFact& found, v1::ResourceDescription* re
   if (IsOnFail(monitor.on_fail())) {
     resource->set_on_fail(monitor.on_fail());
   } else if (!monitor.on_fail().empty()) {
-    remarks->push_back(
-        absl::StrCat(found.id(), ": on-fail=", monitor.on_fail(),
-                     " of the monitor cannot be expressed in a description; 'apply' leaves it unchanged"));
+    Leave(found.id(), absl::StrCat("on-fail=", monitor.on_fail(), " of the monitor"), remarks);
   }
 }
 
@@ -74,16 +77,12 @@ void DescribeOperations(const v1::PrimitiveFact& found, v1::ResourceDescription*
   for (const v1::OperationFact& operation : found.operations()) {
     const std::string& name = operation.name();
     const bool first = seen.insert(name).second;
-    const auto leave = [&](const std::string& what) {
-      remarks->push_back(
-          absl::StrCat(found.id(), ": ", what, " cannot be expressed in a description; 'apply' leaves it unchanged"));
-    };
     if (name == "monitor") {
-      if (!operation.role().empty()) leave(absl::StrCat("role=", operation.role(), " of monitor"));
+      if (!operation.role().empty()) Leave(found.id(), absl::StrCat("role=", operation.role(), " of monitor"), remarks);
       continue;
     }
     if ((name != "start" && name != "stop") || !first) {
-      leave(absl::StrCat("operation ", name, " (interval ", operation.interval(), ")"));
+      Leave(found.id(), absl::StrCat("operation ", name, " (interval ", operation.interval(), ")"), remarks);
       continue;
     }
     const auto timeout =
@@ -91,7 +90,8 @@ void DescribeOperations(const v1::PrimitiveFact& found, v1::ResourceDescription*
     if (timeout.has_value()) {
       *(name == "start" ? resource->mutable_start_timeout() : resource->mutable_stop_timeout()) = *timeout;
     }
-    if (!operation.on_fail().empty()) leave(absl::StrCat("on-fail=", operation.on_fail(), " of ", name));
+    if (!operation.on_fail().empty())
+      Leave(found.id(), absl::StrCat("on-fail=", operation.on_fail(), " of ", name), remarks);
   }
 }
 
@@ -113,8 +113,7 @@ void DescribePrimitiveMeta(const v1::PrimitiveFact& found, v1::ResourceDescripti
                meta.name() == "clone-node-max" || meta.name() == "interleave" || meta.name() == "ordered") {
       continue;  // where they are not as they should be, the plan has a step
     }
-    remarks->push_back(absl::StrCat(found.id(), ": meta attribute ", meta.name(), "=", meta.value(),
-                                    " cannot be expressed in a description; 'apply' leaves it unchanged"));
+    Leave(found.id(), absl::StrCat("meta attribute ", meta.name(), "=", meta.value()), remarks);
   }
 }
 
@@ -131,9 +130,7 @@ void DescribeClone(const v1::PrimitiveFact& found, NodeCounts nodes, v1::Resourc
     } else if (meta.name() == "ordered") {
       resource->set_ordered(IsTrue(meta.value()) ? v1::ANSWER_YES : v1::ANSWER_NO);
     } else if (meta.name() != "clone-node-max" && meta.name() != "is-managed" && meta.name() != "target-role") {
-      remarks->push_back(
-          absl::StrCat(found.clone(), ": meta attribute ", meta.name(), "=", meta.value(),
-                       " of the clone cannot be expressed in a description; 'apply' leaves it unchanged"));
+      Leave(found.clone(), absl::StrCat("meta attribute ", meta.name(), "=", meta.value(), " of the clone"), remarks);
     }
   }
 }

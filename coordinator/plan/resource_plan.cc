@@ -83,12 +83,12 @@ void AddClone(const v1::ResourceDescription& wanted, const std::string& primitiv
 // Sets (or, with empty values, removes) attributes of `target` in one step.
 void AddSetMeta(const std::string& target, const std::string& found,
                 const std::vector<std::pair<std::string, std::string>>& values, Plan* plan) {
-  PlanStep step;
-  step.action.mutable_set_meta()->set_target(target);
+  v1::SetMeta meta;
+  meta.set_target(target);
   std::vector<std::string> set;
   std::vector<std::string> removed;
   for (const auto& [name, value] : values) {
-    AddMeta(step.action.mutable_set_meta()->mutable_meta(), name, value);
+    AddMeta(meta.mutable_meta(), name, value);
     if (value.empty()) {
       removed.push_back(name);
     } else {
@@ -98,9 +98,7 @@ void AddSetMeta(const std::string& target, const std::string& found,
   std::vector<std::string> parts;
   if (!set.empty()) parts.push_back(absl::StrCat("set ", absl::StrJoin(set, " "), " on ", target));
   if (!removed.empty()) parts.push_back(absl::StrCat("remove ", absl::StrJoin(removed, " "), " from ", target));
-  step.what = absl::StrJoin(parts, ", ");
-  step.found = found;
-  plan->steps.push_back(std::move(step));
+  *plan->Add(absl::StrJoin(parts, ", "), found).mutable_set_meta() = std::move(meta);
 }
 
 // clone-max and clone-node-max do nothing on a primitive, but look as if they did.

@@ -28,21 +28,16 @@ struct Seen {
 
 Seen LookAt(const HostView& host, const v1::ResourceDescription& resource) {
   Seen seen;
-  std::size_t bound = 0;
   for (const uint32_t port : resource.ports()) {
-    for (const v1::PortFact& fact : host.report.ports()) {
-      if (fact.resource() != resource.name() || fact.port() != port) continue;
-      if (fact.bound_by_unit() == v1::ANSWER_YES) ++bound;
-      if (fact.bound() == v1::ANSWER_NO) seen.failed = absl::StrCat("nothing listens on port ", port);
-    }
+    const v1::PortFact* const fact = PortOf(host, resource, port);
+    if (fact != nullptr && fact->bound() == v1::ANSWER_NO) seen.failed = absl::StrCat("nothing listens on port ", port);
   }
-  for (const v1::HttpFact& fact : host.report.http()) {
-    if (fact.resource() != resource.name()) continue;
-    seen.serves = fact.healthy() == v1::ANSWER_YES && bound == static_cast<std::size_t>(resource.ports_size());
-    seen.answers = fact.status() != 0;
-    if (seen.failed.empty() && fact.healthy() == v1::ANSWER_NO && fact.status() == 0) {
-      seen.failed = absl::StrCat("no HTTP answer on port ", resource.health().port(), " (", fact.error(), ")");
-    }
+  const v1::HttpFact* const http = HttpOf(host, resource);
+  if (http == nullptr) return seen;
+  seen.serves = http->healthy() == v1::ANSWER_YES && PortsBound(host, resource) == v1::ANSWER_YES;
+  seen.answers = http->status() != 0;
+  if (seen.failed.empty() && http->healthy() == v1::ANSWER_NO && !seen.answers) {
+    seen.failed = absl::StrCat("no HTTP answer on port ", resource.health().port(), " (", http->error(), ")");
   }
   return seen;
 }
@@ -61,12 +56,10 @@ struct Explanation {
 // The primitive's id, where the cluster counts on an instance of the unit running on the node.
 std::string ExpectedThere(const v1::ClusterFact& cluster, const v1::ResourceDescription& resource,
                           const std::string& node) {
-  for (const v1::InstanceFact& instance : cluster.instances()) {
-    const bool there = std::count(instance.nodes().begin(), instance.nodes().end(), node) > 0;
-    if (!there || instance.agent() != absl::StrCat("systemd:", resource.unit())) continue;
-    const bool fit = instance.role() == "Started" && instance.active() && instance.managed() && !instance.blocked() &&
-                     !instance.failed() && !instance.orphaned() && !instance.disabled();
-    if (fit) return PrimitiveOf(instance.resource());
+  for (const v1::InstanceFact* const instance : InstancesOf(cluster, resource)) {
+    const bool there = std::count(instance->nodes().begin(), instance->nodes().end(), node) > 0;
+    const bool fit = IsStarted(*instance) && instance->managed() && !instance->blocked() && !instance->disabled();
+    if (there && fit) return PrimitiveOf(instance->resource());
   }
   return "";
 }
