@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -90,8 +89,9 @@ Verdict SameOnAll(const std::vector<std::string>& hosts,
       unknown.push_back(host);
     }
   }
-  if (values.size() > 1)
+  if (values.size() > 1) {
     return {v1::ANSWER_NO, absl::StrCat(what, ": ", values.size(), " different values"), {}, evidence};
+  }
   if (!unknown.empty() || hosts.empty()) {
     return {v1::ANSWER_UNSPECIFIED, absl::StrCat(what, ": unknown", unknown.empty() ? "" : On(unknown)), unknown,
             evidence};

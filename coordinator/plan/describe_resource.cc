@@ -90,8 +90,9 @@ void DescribeOperations(const v1::PrimitiveFact& found, v1::ResourceDescription*
     if (timeout.has_value()) {
       *(name == "start" ? resource->mutable_start_timeout() : resource->mutable_stop_timeout()) = *timeout;
     }
-    if (!operation.on_fail().empty())
+    if (!operation.on_fail().empty()) {
       Leave(found.id(), absl::StrCat("on-fail=", operation.on_fail(), " of ", name), remarks);
+    }
   }
 }
 

@@ -278,8 +278,9 @@ v1::RouteShowResponse ShowRoute(const ClusterView& view, absl::Time since, absl:
   AddUnmapped(view, since, &picture);
   JudgeRoute(view, since, now, &picture);
   picture.set_agrees(v1::ANSWER_YES);
-  for (const v1::RouteFinding& finding : picture.findings())
+  for (const v1::RouteFinding& finding : picture.findings()) {
     picture.set_agrees(Both(picture.agrees(), finding.agrees()));
+  }
   return picture;
 }
 

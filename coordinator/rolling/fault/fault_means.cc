@@ -135,8 +135,9 @@ bool HasFaultMeans(const NodeVisit& visit, Turn* turn) {
   }
   v1::Action action;
   action.mutable_look_at_fault_means()->set_unit(turn->resource->unit());
-  if (NeedsCloseLook(turn->op.spec))
+  if (NeedsCloseLook(turn->op.spec)) {
     *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*turn->resource);
+  }
   turn->Act(visit.node, visit.node, purpose, action, kFaultActionTimeout);
   return false;
 }

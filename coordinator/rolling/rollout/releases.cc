@@ -128,6 +128,7 @@ std::string ReleaseNow(const std::string& node, const v1::ReleaseRuleFact* rule,
   return found.empty() && nothing_lay_there ? ContentFor(operation.spec, node, part.target) : found;
 }
 
+// This and the three below need a DC.
 v1::MarkReleases Start(const Turn& turn, const Part& part) {
   v1::MarkReleases marks;
   marks.set_mark(MarkOf(turn.view.description, turn.op.spec.resource(), part.target));
@@ -183,8 +184,9 @@ v1::MarkReleases Seal(const Turn& turn, const Part& part) {
   std::vector<std::string> others = turn.op.instance_nodes;
   others.insert(others.end(), turn.op.nodes.begin(), turn.op.nodes.end());
   for (const std::string& node : others) {
-    if (IsInPlace(turn.op, node) || (any_mended && !HoldsInstance(turn.dc->report.cluster(), *turn.resource, node)))
+    if (IsInPlace(turn.op, node) || (any_mended && !HoldsInstance(turn.dc->report.cluster(), *turn.resource, node))) {
       continue;
+    }
     Allow(ReleaseOfNode(*rule, node), &marks);
   }
   return marks;

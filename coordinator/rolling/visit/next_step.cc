@@ -2,7 +2,6 @@
 #include <vector>
 
 #include "common/proto_time.h"
-#include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/report.h"

@@ -91,8 +91,9 @@ std::string WhyNotJudged(const Operation& operation, const ClusterView& view, co
 bool SeeOthersLeave(const NodeVisit& visit, absl::Time since, Turn* turn) {
   if (!TakesWholeNodes(turn->op.spec)) return true;
   const HostView* const host = ConnectedNode(turn->view, visit.node);
-  if (turn->dc == nullptr || host == nullptr || turn->dc->fresh.cluster < since || host->fresh.units < since)
+  if (turn->dc == nullptr || host == nullptr || turn->dc->fresh.cluster < since || host->fresh.units < since) {
     return false;
+  }
   const v1::ClusterFact& fact = turn->dc->report.cluster();
   for (const Application& other : Others(turn->op, turn->view, visit)) {
     const bool gone =
