@@ -40,4 +40,12 @@ std::string Sha256::HexSoFar() const {
   return absl::BytesToHexString(absl::string_view(reinterpret_cast<const char*>(digest), size));
 }
 
+std::string Sha256Bytes(absl::string_view text) {
+  Sha256 digest;
+  digest.Add(text);
+  return digest.Finish();
+}
+
+std::string Sha256Hex(absl::string_view text) { return absl::BytesToHexString(Sha256Bytes(text)); }
+
 }  // namespace jettyfleet

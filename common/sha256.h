@@ -32,6 +32,10 @@ class Sha256 {
   std::unique_ptr<EVP_MD_CTX, Free> context_;
 };
 
+// Of one text: 32 bytes, or 64 of 0-9 and a-f.
+std::string Sha256Bytes(absl::string_view text);
+std::string Sha256Hex(absl::string_view text);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COMMON_SHA256_H_

@@ -42,14 +42,8 @@ std::string ParentOf(const std::string& path) {
 
 }  // namespace
 
-std::string DigestOf(absl::string_view content) {
-  Sha256 hash;
-  hash.Add(content);
-  return hash.HexSoFar();
-}
-
 absl::StatusOr<ConfigurationStore> ConfigurationStore::Open(const std::string& state_dir, const std::string& target) {
-  const std::string folder = absl::StrCat(state_dir, "/configuration/", DigestOf(target).substr(0, 16));
+  const std::string folder = absl::StrCat(state_dir, "/configuration/", Sha256Hex(target).substr(0, 16));
   if (absl::Status made = MakeDirectory(folder); !made.ok()) return made;
   return ConfigurationStore(folder, target);
 }
@@ -65,14 +59,14 @@ absl::StatusOr<v1::ConfigurationSet> ConfigurationStore::Read(const std::string&
   if (absl::IsNotFound(content.status())) return missing;
   if (!content.ok()) return content.status();
   absl::StatusOr<v1::ConfigurationSet> set = ParseConfiguration(*content);
-  if (set.ok() && DigestOf(*content) == sha256) return set;
+  if (set.ok() && Sha256Hex(*content) == sha256) return set;
   if (absl::Status removed = RemoveFile(PathOf(sha256)); !removed.ok()) return removed;
   return missing;
 }
 
 absl::StatusOr<std::string> ConfigurationStore::Keep(const v1::ConfigurationSet& set) const {
   const std::string content = SerializeConfiguration(set);
-  std::string sha256 = DigestOf(content);
+  std::string sha256 = Sha256Hex(content);
   // Written anew in any case: what is kept last is removed last.
   if (absl::Status kept = ReplaceFile(PathOf(sha256), content); !kept.ok()) return kept;
   return sha256;

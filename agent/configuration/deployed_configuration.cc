@@ -9,6 +9,7 @@
 #include "absl/time/time.h"
 #include "agent/inspect/jetty/mask_secrets.h"
 #include "common/run_command.h"
+#include "common/sha256.h"
 #include "common/text.h"
 
 namespace jettyfleet {
@@ -19,7 +20,7 @@ constexpr std::size_t kLinesOfFile = 60;
 std::string Masked(const std::string& path, const std::string& content) {
   const bool is_text = content.find('\0') == std::string::npos;
   return is_text ? MaskSecrets(content, TextKindOf(path))
-                 : absl::StrCat("(not text, SHA-256 ", DigestOf(content).substr(0, 16), ")");
+                 : absl::StrCat("(not text, SHA-256 ", Sha256Hex(content).substr(0, 16), ")");
 }
 
 std::set<std::string> PathsOf(const v1::ConfigurationSet& set) {
@@ -47,7 +48,7 @@ absl::StatusOr<bool> DeployedConfiguration::IsUntouched(const v1::ConfigurationL
   for (const v1::LedgerFile& file : ledger.files()) {
     const absl::StatusOr<std::optional<v1::ConfigurationFile>> found = tree_.Read(file.path());
     if (!found.ok()) return found.status();
-    if (!found->has_value() || DigestOf((*found)->content()) != file.sha256()) return false;
+    if (!found->has_value() || Sha256Hex((*found)->content()) != file.sha256()) return false;
   }
   return true;
 }
@@ -189,8 +190,8 @@ absl::Status DeployedConfiguration::Note(const std::string& sha256, const Versio
   for (int i = 0; i < version.rendered.files_size(); ++i) {
     v1::LedgerFile* const file = ledger->add_files();
     file->set_path(version.rendered.files(i).path());
-    file->set_sha256(DigestOf(version.rendered.files(i).content()));
-    file->set_pushed_sha256(DigestOf(version.pushed.files(i).content()));
+    file->set_sha256(Sha256Hex(version.rendered.files(i).content()));
+    file->set_pushed_sha256(Sha256Hex(version.pushed.files(i).content()));
   }
   return store_.SetLedger(*std::move(ledger));
 }

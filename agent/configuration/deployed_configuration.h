@@ -23,9 +23,6 @@ namespace jettyfleet {
 
 // What a node keeps for one configuration: the versions that may be put in place, and what it knows of the one that is.
 
-// SHA-256 as 64 of 0-9 and a-f.
-std::string DigestOf(absl::string_view content);
-
 // STATE_DIR/configuration/DIGEST OF THE TARGET's path, root's alone: keys and passwords may be in it. Owned by one act;
 // one thread. Messages are one line.
 class ConfigurationStore {

@@ -70,9 +70,7 @@ std::string ReleaseMarkOf(absl::string_view resource, absl::string_view target) 
 }
 
 std::string SeparateReleaseMarkOf(absl::string_view resource, absl::string_view target) {
-  Sha256 digest;
-  digest.Add(target);
-  return absl::StrCat(kReleasePrefix, resource, "-", digest.HexSoFar().substr(0, kDigestDigits));
+  return absl::StrCat(kReleasePrefix, resource, "-", Sha256Hex(target).substr(0, kDigestDigits));
 }
 
 bool IsReleaseMark(absl::string_view mark) {

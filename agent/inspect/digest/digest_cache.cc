@@ -31,12 +31,6 @@ uint64_t Nanoseconds(const timespec& time) {
   return static_cast<uint64_t>(time.tv_sec) * 1'000'000'000 + static_cast<uint64_t>(time.tv_nsec);
 }
 
-std::string DigestOf(absl::string_view text) {
-  Sha256 sha256;
-  sha256.Add(text);
-  return sha256.Finish();
-}
-
 // 0, or an errno.
 int WriteAll(int fd, const std::string& content) {
   if (ftruncate(fd, 0) != 0) return errno;
@@ -93,7 +87,7 @@ void DigestCache::Read(bool rehash, absl::Time now) {
   if (content.size() < magic + kDigest || !absl::StartsWith(content, kMagic)) return;
   const absl::string_view body(content.data(), content.size() - kDigest);
   if ((body.size() - magic) % kRecord != 0) return;
-  if (DigestOf(body) != content.substr(body.size())) return;
+  if (Sha256Bytes(body) != content.substr(body.size())) return;
   changed_ = rehash;
   if (rehash) return;
   entries_.reserve((body.size() - magic) / kRecord);
@@ -147,7 +141,7 @@ absl::Status DigestCache::Save() {
     content.append(reinterpret_cast<const char*>(&entry.read_at), sizeof entry.read_at);
   }
   if (!changed_) return absl::OkStatus();
-  content += DigestOf(content);
+  content += Sha256Bytes(content);
   return Replace(path_, content);
 }
 

@@ -42,10 +42,7 @@ std::string LinkDigest(int directory, const std::string& name, std::string* erro
     *error = strerror(errno);
     return "";
   }
-  Sha256 sha256;
-  sha256.Add("symbolic link to ");
-  sha256.Add(text, static_cast<std::size_t>(length));
-  return sha256.Finish();
+  return Sha256Bytes(absl::StrCat("symbolic link to ", absl::string_view(text, static_cast<std::size_t>(length))));
 }
 
 // Other hosts look for these (inspect/marker), in what is digested as well.

@@ -104,9 +104,7 @@ v1::ActionResult Piece(const std::string& document, uint64_t offset) {
   v1::ActionResult result;
   result.set_outcome(v1::ActionResult::OUTCOME_DONE);
   v1::DocumentPiece& piece = *result.mutable_document();
-  Sha256 hash;
-  hash.Add(document);
-  piece.set_sha256(hash.HexSoFar());
+  piece.set_sha256(Sha256Hex(document));
   piece.set_size(document.size());
   if (offset < document.size()) piece.set_data(document.substr(offset, kPiece));
   return result;

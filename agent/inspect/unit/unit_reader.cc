@@ -26,9 +26,7 @@ void SetContent(const absl::StatusOr<std::string>& content, v1::FileFact* file) 
     file->set_error(std::string(content.status().message()));
     return;
   }
-  Sha256 digest;
-  digest.Add(*content);
-  file->set_sha256(digest.Finish());
+  file->set_sha256(Sha256Bytes(*content));
   file->set_size(content->size());
 }
 

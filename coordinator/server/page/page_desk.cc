@@ -25,11 +25,7 @@ constexpr std::size_t kSecretDigits = 64;
 constexpr std::size_t kMostInvited = 1000;
 
 // What is looked up is no secret, so that neither the store nor the time of a comparison gives one away.
-std::string DigestOf(const std::string& secret) {
-  Sha256 sha256;
-  sha256.Add(secret);
-  return sha256.HexSoFar();
-}
+std::string DigestOf(const std::string& secret) { return Sha256Hex(secret); }
 
 constexpr char kHtml[] = "text/html; charset=utf-8";
 constexpr char kCookie[] = "jettyfleet";

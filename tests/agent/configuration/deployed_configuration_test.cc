@@ -12,6 +12,7 @@
 
 #include "common/configuration/configuration_set.h"
 #include "common/file.h"
+#include "common/sha256.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
@@ -140,7 +141,7 @@ TEST_F(DeployedConfigurationTest, ContentFromElsewhereIsNotTakenForTheNodesOwn) 
   set.add_files()->set_path("crontab");
   set.set_verbatim(true);
   const std::string content = SerializeConfiguration(set);
-  const std::string sha256 = DigestOf(content);
+  const std::string sha256 = Sha256Hex(content);
   const ConfigurationStore store = *ConfigurationStore::Open(directory_ / "state", base_);
   const auto part = store.OpenPart(sha256);
   ASSERT_TRUE(part.ok() && (*part)->Append(content).ok());
