@@ -12,7 +12,6 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
-#include "common/unique_fd.h"
 
 namespace jettyfleet {
 namespace {
@@ -32,17 +31,6 @@ int SyncAbove(const std::string& path) {
   return directory.get() < 0 || fsync(directory.get()) < 0 ? errno : 0;
 }
 
-// 0, or an errno.
-int WriteAll(int fd, absl::string_view content) {
-  while (!content.empty()) {
-    const ssize_t written = write(fd, content.data(), content.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return errno;
-    content.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return 0;
-}
-
 int FillAndName(int fd, const std::string& temporary, const std::string& path, absl::string_view content, mode_t mode) {
   if (const int error = WriteAll(fd, content); error != 0) return error;
   if (fchmod(fd, mode) < 0 || fsync(fd) < 0) return errno;
@@ -59,27 +47,48 @@ absl::Status Problem(absl::string_view what, const std::string& path, int error)
 }  // namespace
 
 absl::StatusOr<std::string> ReadSmallFile(const std::string& path, std::size_t limit_bytes) {
-  const UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (file.get() < 0) return SystemError(path, errno);
-  struct stat about;
-  if (fstat(file.get(), &about) < 0) return SystemError(path, errno);
-  if (!S_ISREG(about.st_mode)) return absl::FailedPreconditionError(absl::StrCat(path, ": is not a regular file"));
-  return ReadDescriptor(file.get(), path, limit_bytes);
+  const absl::StatusOr<UniqueFd> file = OpenRegularFile(path);
+  return file.ok() ? ReadDescriptor(file->get(), path, limit_bytes) : file.status();
 }
 
 absl::StatusOr<std::string> ReadDescriptor(int fd, const std::string& name, std::size_t limit_bytes) {
   std::string content;
+  const auto keep = [&content](absl::string_view piece) { absl::StrAppend(&content, piece); };
+  if (absl::Status whole = ReadPieces(fd, name, limit_bytes, keep); !whole.ok()) return whole;
+  return content;
+}
+
+absl::StatusOr<UniqueFd> OpenRegularFile(const std::string& path, uint64_t* size_bytes) {
+  UniqueFd file(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
+  struct stat about;
+  if (!file.ok() || fstat(file.get(), &about) < 0) return SystemError(path, errno);
+  if (!S_ISREG(about.st_mode)) return absl::FailedPreconditionError(absl::StrCat(path, ": is not a regular file"));
+  if (size_bytes != nullptr) *size_bytes = static_cast<uint64_t>(about.st_size);
+  return file;
+}
+
+absl::Status ReadPieces(int fd, const std::string& name, std::size_t limit_bytes,
+                        absl::FunctionRef<void(absl::string_view)> take) {
   char buffer[16384];
-  for (;;) {
+  for (std::size_t taken = 0; taken <= limit_bytes;) {
     const ssize_t got = read(fd, buffer, sizeof buffer);
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return SystemError(name, errno);
-    if (got == 0) return content;
-    content.append(buffer, static_cast<std::size_t>(got));
-    if (content.size() > limit_bytes) {
-      return absl::ResourceExhaustedError(absl::StrCat(name, ": is larger than ", limit_bytes, " bytes"));
-    }
+    if (got == 0) return absl::OkStatus();
+    take(absl::string_view(buffer, static_cast<std::size_t>(got)));
+    taken += static_cast<std::size_t>(got);
   }
+  return absl::ResourceExhaustedError(absl::StrCat(name, ": is larger than ", limit_bytes, " bytes"));
+}
+
+int WriteAll(int fd, absl::string_view content) {
+  while (!content.empty()) {
+    const ssize_t written = write(fd, content.data(), content.size());
+    if (written < 0 && errno == EINTR) continue;
+    if (written < 0) return errno;
+    content.remove_prefix(static_cast<std::size_t>(written));
+  }
+  return 0;
 }
 
 absl::Status WriteNewFile(const std::string& path, absl::string_view content, mode_t mode) {

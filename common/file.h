@@ -9,9 +9,11 @@
 #include <cstdint>
 #include <string>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "common/unique_fd.h"
 
 namespace jettyfleet {
 
@@ -21,6 +23,14 @@ absl::StatusOr<std::string> ReadSmallFile(const std::string& path, std::size_t l
 
 // The same from an open descriptor to its end, which may be a pipe; `name` stands for it in messages. It stays open.
 absl::StatusOr<std::string> ReadDescriptor(int fd, const std::string& name, std::size_t limit_bytes);
+
+// The two halves of ReadSmallFile, with its errors, for a file that is not held whole.
+absl::StatusOr<UniqueFd> OpenRegularFile(const std::string& path, uint64_t* size_bytes = nullptr);
+absl::Status ReadPieces(int fd, const std::string& name, std::size_t limit_bytes,
+                        absl::FunctionRef<void(absl::string_view)> take);
+
+// All of `content`: 0, or an errno.
+int WriteAll(int fd, absl::string_view content);
 
 // Makes `path` with all of `content` and `mode`, durable, or leaves nothing behind. AlreadyExists: something is there,
 // and is left alone. Others can never see it half written or with a wider mode.

@@ -16,6 +16,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 namespace {
@@ -30,11 +31,7 @@ struct Pipe {
 int HoldInput(const std::string& text, UniqueFd* file) {
   *file = UniqueFd(memfd_create("input", MFD_CLOEXEC));
   if (!file->ok()) return errno;
-  for (std::size_t written = 0; written < text.size();) {
-    const ssize_t now = write(file->get(), text.data() + written, text.size() - written);
-    if (now < 0 && errno != EINTR) return errno;
-    written += static_cast<std::size_t>(std::max<ssize_t>(0, now));
-  }
+  if (const int error = WriteAll(file->get(), text); error != 0) return error;
   return lseek(file->get(), 0, SEEK_SET) < 0 ? errno : 0;
 }
 

@@ -1,12 +1,5 @@
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstddef>
-#include <cstdint>
-#include <cstring>
 #include <map>
 #include <utility>
 
@@ -16,13 +9,14 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "agent/inspect/host/host_fact.h"
+#include "common/file.h"
 #include "common/run_command.h"
 #include "common/text.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr uint64_t kMaxSize = 256 << 20;
+constexpr std::size_t kMaxSize = 256 << 20;
 constexpr std::size_t kMaxLine = 4096;
 
 bool IsNumber(absl::string_view text) {
@@ -87,11 +81,6 @@ class Paragraphs {
   std::vector<v1::PackageFact> packages_;
 };
 
-absl::Status SystemError(const std::string& path, int error) {
-  const std::string message = absl::StrCat(path, ": ", std::strerror(error));
-  return error == ENOENT || error == ENOTDIR ? absl::NotFoundError(message) : absl::FailedPreconditionError(message);
-}
-
 // Some thousand packages take it a second from a cold disk.
 constexpr absl::Duration kDeadline = absl::Seconds(10);
 
@@ -107,27 +96,11 @@ bool IsPackageOfInterest(absl::string_view name) {
 }
 
 absl::StatusOr<std::vector<v1::PackageFact>> ReadDpkgStatus(const std::string& path) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-  if (fd < 0) return SystemError(path, errno);
-  struct stat about;
-  absl::Status status = fstat(fd, &about) < 0 ? SystemError(path, errno) : absl::OkStatus();
-  if (status.ok() && !S_ISREG(about.st_mode)) {
-    status = absl::FailedPreconditionError(absl::StrCat(path, ": is not a regular file"));
-  }
+  const absl::StatusOr<UniqueFd> file = OpenRegularFile(path);
+  if (!file.ok()) return file.status();
   Paragraphs paragraphs;
-  uint64_t size = 0;
-  std::string buffer(256 << 10, '\0');
-  while (status.ok()) {
-    const ssize_t got = read(fd, buffer.data(), buffer.size());
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) status = SystemError(path, errno);
-    if (got <= 0) break;
-    size += static_cast<uint64_t>(got);
-    if (size > kMaxSize) status = absl::ResourceExhaustedError(absl::StrCat(path, ": is larger than 256 MiB"));
-    paragraphs.Take(absl::string_view(buffer.data(), static_cast<std::size_t>(got)));
-  }
-  close(fd);
-  if (!status.ok()) return status;
+  const auto take = [&paragraphs](absl::string_view piece) { paragraphs.Take(piece); };
+  if (absl::Status whole = ReadPieces(file->get(), path, kMaxSize, take); !whole.ok()) return whole;
   return paragraphs.Finish();
 }
 

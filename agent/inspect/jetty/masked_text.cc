@@ -1,8 +1,6 @@
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
@@ -14,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "agent/inspect/jetty/mask_secrets.h"
+#include "common/archive/archive_content.h"
 #include "common/text.h"
 #include "common/unique_fd.h"
 
@@ -64,17 +63,10 @@ std::string Open(const std::string& root, absl::string_view relative, UniqueFd* 
 
 // Empty: `*text` holds the first `limit` bytes, and whether there is more is in `*more`.
 std::string Read(int fd, std::size_t limit, std::string* text, bool* more) {
-  text->resize(limit + 1);
-  std::size_t size = 0;
-  while (size < text->size()) {
-    const ssize_t got = read(fd, text->data() + size, text->size() - size);
-    if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return std::strerror(errno);
-    if (got == 0) break;
-    size += static_cast<std::size_t>(got);
-  }
-  *more = size > limit;
-  text->resize(std::min(size, limit));
+  const absl::StatusOr<std::string> read = ReadAt(fd, "it", 0, limit + 1);
+  if (!read.ok()) return std::string(read.status().message());
+  *more = read->size() > limit;
+  *text = read->substr(0, limit);
   return "";
 }
 

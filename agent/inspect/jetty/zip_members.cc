@@ -1,17 +1,14 @@
 #include "agent/inspect/jetty/zip_members.h"
 
-#include <fcntl.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include <zlib.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdint>
-#include <cstring>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "common/archive/archive_content.h"
+#include "common/file.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -37,15 +34,11 @@ uint32_t Four(absl::string_view at) { return Two(at) | static_cast<uint32_t>(Two
 
 class Archive {
  public:
-  explicit Archive(const std::string& path)
-      : path_(path), fd_(open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)), error_(fd_.ok() ? 0 : errno) {}
+  Archive(int fd, const std::string& path) : fd_(fd), path_(path) {}
 
-  absl::StatusOr<std::map<std::string, std::string>> Read(const std::set<std::string>& names, std::size_t limit) {
-    struct stat about;
-    if (error_ == 0 && fstat(fd_.get(), &about) < 0) error_ = errno;
-    if (error_ != 0) return SystemError(error_);
-    if (!S_ISREG(about.st_mode)) return absl::FailedPreconditionError(absl::StrCat(path_, ": is not a regular file"));
-    absl::StatusOr<std::string> directory = Directory(static_cast<uint64_t>(about.st_size));
+  absl::StatusOr<std::map<std::string, std::string>> Read(uint64_t file_size, const std::set<std::string>& names,
+                                                          std::size_t limit) {
+    absl::StatusOr<std::string> directory = Directory(file_size);
     if (!directory.ok()) return directory.status();
     std::map<std::string, std::string> members;
     absl::string_view rest = *directory;
@@ -65,25 +58,13 @@ class Archive {
   }
 
  private:
-  absl::Status SystemError(int error) const {
-    const std::string message = absl::StrCat(path_, ": ", std::strerror(error));
-    if (error == ENOENT || error == ENOTDIR) return absl::NotFoundError(message);
-    if (error == EACCES || error == EPERM) return absl::PermissionDeniedError(message);
-    return absl::FailedPreconditionError(message);
-  }
   absl::Status Damaged(absl::string_view what) const {
     return absl::InvalidArgumentError(absl::StrCat(path_, ": is no archive that can be read: ", what));
   }
 
   absl::StatusOr<std::string> Part(uint64_t offset, std::size_t size) const {
-    std::string part(size, '\0');
-    for (std::size_t done = 0; done < size;) {
-      const ssize_t got = pread(fd_.get(), part.data() + done, size - done, static_cast<off_t>(offset + done));
-      if (got < 0 && errno == EINTR) continue;
-      if (got < 0) return SystemError(errno);
-      if (got == 0) return Damaged("it ends too early");
-      done += static_cast<std::size_t>(got);
-    }
+    absl::StatusOr<std::string> part = ReadAt(fd_, path_, offset, size);
+    if (part.ok() && part->size() != size) return Damaged("it ends too early");
     return part;
   }
 
@@ -146,9 +127,8 @@ class Archive {
     return content;
   }
 
+  const int fd_;
   const std::string& path_;
-  const UniqueFd fd_;
-  int error_;
   uint64_t ahead_ = 0;  // bytes before the archive itself
 };
 
@@ -157,7 +137,10 @@ class Archive {
 absl::StatusOr<std::map<std::string, std::string>> ReadZipMembers(const std::string& path,
                                                                   const std::set<std::string>& names,
                                                                   std::size_t limit_bytes) {
-  return Archive(path).Read(names, limit_bytes);
+  uint64_t size = 0;
+  const absl::StatusOr<UniqueFd> file = OpenRegularFile(path, &size);
+  if (!file.ok()) return file.status();
+  return Archive(file->get(), path).Read(size, names, limit_bytes);
 }
 
 }  // namespace jettyfleet

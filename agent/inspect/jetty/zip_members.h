@@ -11,10 +11,10 @@
 
 namespace jettyfleet {
 
-// Those of `names` that the archive holds, with their content. Messages are one line and begin with the path. NotFound,
-// PermissionDenied, FailedPrecondition: the file cannot be read. InvalidArgument: it is no archive of the form that the
-// `jar` tool writes, or a member is damaged, packed in another way than stored or deflated, or larger than
-// `limit_bytes` unpacked. ResourceExhausted: its directory is larger than 16 MiB. Reads the directory and these
+// Those of `names` that the archive holds, with their content. Messages are one line and name the path. NotFound,
+// PermissionDenied, FailedPrecondition, Unavailable: the file cannot be read. InvalidArgument: it is no archive of the
+// form that the `jar` tool writes, or a member is damaged, packed in another way than stored or deflated, or larger
+// than `limit_bytes` unpacked. ResourceExhausted: its directory is larger than 16 MiB. Reads the directory and these
 // members only.
 absl::StatusOr<std::map<std::string, std::string>> ReadZipMembers(const std::string& path,
                                                                   const std::set<std::string>& names,

@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "agent/inspect/path/path_inspection.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -42,14 +43,7 @@ struct Child {
   closefrom(kAnswerDescriptor + 1);
   std::string stream;
   AppendFrame(work(index), &stream);
-  absl::string_view left = stream;
-  while (!left.empty()) {
-    const ssize_t written = write(kAnswerDescriptor, left.data(), left.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) _exit(1);
-    left.remove_prefix(static_cast<std::size_t>(written));
-  }
-  _exit(0);
+  _exit(WriteAll(kAnswerDescriptor, stream) == 0 ? 0 : 1);
 }
 
 Child Start(std::size_t index, const std::function<std::string(std::size_t)>& work) {
