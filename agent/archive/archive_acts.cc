@@ -39,17 +39,8 @@ absl::StatusOr<bool> IsStaged(StagingArea& area, const std::string& sha256) {
 absl::StatusOr<uint64_t> Fetch(StagingArea& area, const v1::StageArchive& act, Fetcher& fetcher, WriteCall write) {
   absl::StatusOr<std::unique_ptr<PartFile>> part = area.OpenPart(act.sha256(), std::move(write));
   if (!part.ok()) return part.status();
-  const absl::StatusOr<uint64_t> free = area.FreeBytes();
-  if (!free.ok()) return free.status();
-  const uint64_t missing = act.size() - std::min(act.size(), (*part)->size());
-  absl::StatusOr<uint64_t> moved = 0;
-  if (*free < missing + kKeepFreeBytes) {
-    moved = absl::ResourceExhaustedError(absl::StrCat("the disk of ", act.target(), " has ", *free >> 20,
-                                                      " MiB free, and ", (missing + kKeepFreeBytes) >> 20,
-                                                      " MiB are needed; free space there"));
-  } else {
-    moved = fetcher.Fetch(act.sha256(), act.size(), **part);
-  }
+  const absl::Status room = area.CheckRoom(act.size() - std::min(act.size(), (*part)->size()));
+  absl::StatusOr<uint64_t> moved = room.ok() ? fetcher.Fetch(act.sha256(), act.size(), **part) : room;
   if (moved.ok()) {
     absl::Status published = area.Lock();
     if (published.ok()) published = area.Publish(**part, act.sha256());

@@ -78,10 +78,7 @@ absl::StatusOr<std::unique_ptr<StagingArea>> StagingArea::Open(const std::string
 absl::Status StagingArea::Problem(absl::string_view what, absl::string_view name, int error) const {
   const std::string where = absl::StrCat(std::filesystem::path(target_).parent_path().string(), "/", kStagingFolder,
                                          "/", name_, name.empty() ? "" : "/", name);
-  const std::string message = absl::StrCat("cannot ", what, " ", where, ": ", std::strerror(error));
-  if (error == ENOSPC || error == EDQUOT)
-    return absl::ResourceExhaustedError(absl::StrCat(message, ": free space there"));
-  return absl::UnavailableError(message);
+  return DiskProblem(what, where, error);
 }
 
 absl::Status StagingArea::Told(const absl::Status& status) const {
@@ -198,10 +195,14 @@ std::string StagingArea::NameForJetty() const {
   return error || is_digest || !absl::EndsWithIgnoreCase(file, kSuffix) ? name_ : file;
 }
 
-absl::StatusOr<uint64_t> StagingArea::FreeBytes() const {
+absl::Status StagingArea::CheckRoom(uint64_t bytes, absl::string_view what_for) const {
   struct statvfs about;
   if (fstatvfs(directory_.get(), &about) < 0) return Problem("see how full the disk is at", "", errno);
-  return static_cast<uint64_t>(about.f_bavail) * about.f_frsize;
+  const uint64_t free = static_cast<uint64_t>(about.f_bavail) * about.f_frsize;
+  if (free >= bytes + kKeepFreeBytes) return absl::OkStatus();
+  return absl::ResourceExhaustedError(absl::StrCat("the disk of ", target_, " has ", free >> 20, " MiB free, and ",
+                                                   (bytes + kKeepFreeBytes) >> 20, " MiB are needed", what_for,
+                                                   "; free space there"));
 }
 
 absl::StatusOr<std::unique_ptr<PartFile>> StagingArea::OpenPart(const std::string& sha256, WriteCall write) const {
@@ -284,13 +285,7 @@ absl::Status StagingArea::Copy(int from, const std::string& sha256, const WriteC
 absl::Status StagingArea::Fill(PartFile& part, int from, uint64_t size) const {
   if (absl::Status cut = part.Truncate(0); !cut.ok()) return cut;
   if (part.Share(from)) return part.size() == size ? absl::OkStatus() : BeingChanged();
-  const absl::StatusOr<uint64_t> free = FreeBytes();
-  if (!free.ok()) return free.status();
-  if (*free < size + kKeepFreeBytes) {
-    return absl::ResourceExhaustedError(absl::StrCat("the disk of ", target_, " has ", *free >> 20, " MiB free, and ",
-                                                     (size + kKeepFreeBytes) >> 20,
-                                                     " MiB are needed to keep the deployed archive; free space there"));
-  }
+  if (absl::Status room = CheckRoom(size, " to keep the deployed archive"); !room.ok()) return room;
   while (part.size() < size) {
     const absl::StatusOr<std::string> piece = ReadAt(from, target_, part.size(), kCopiedAtOnce);
     if (!piece.ok()) return piece.status();
@@ -341,11 +336,9 @@ void StagingArea::AbandonSwitch() const { unlinkat(directory_.get(), kNext, 0); 
 
 absl::Status StagingArea::DoSwitch(const std::string& sha256, const std::string& previous) {
   if (renameat(directory_.get(), kNext, deployed_.directory(), name_.c_str()) < 0) {
-    return absl::UnavailableError(absl::StrCat("cannot replace ", target_, ": ", std::strerror(errno)));
+    return DiskProblem("replace", target_, errno);
   }
-  if (fsync(deployed_.directory()) < 0) {
-    return absl::UnavailableError(absl::StrCat("cannot sync what holds ", target_, ": ", std::strerror(errno)));
-  }
+  if (fsync(deployed_.directory()) < 0) return DiskProblem("sync what holds", target_, errno);
   KnowStill(sha256, next_);
   if (!previous.empty()) KnowStill(previous, deployed_.about());
   return absl::OkStatus();

@@ -128,7 +128,8 @@ class StagingArea {
   // The file name that Jetty takes the application's name from, with links followed.
   std::string NameForJetty() const;
 
-  absl::StatusOr<uint64_t> FreeBytes() const;
+  // Whether `bytes` more leave kKeepFreeBytes. `what_for` is for the message, and begins with a blank.
+  absl::Status CheckRoom(uint64_t bytes, absl::string_view what_for = "") const;
   // Aborted: another fetch of the same content is under way.
   absl::StatusOr<std::unique_ptr<PartFile>> OpenPart(const std::string& sha256, WriteCall write) const;
   // Gives a verified part its name, with owner, mode and SELinux context of what is in place.

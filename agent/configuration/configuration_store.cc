@@ -131,11 +131,9 @@ absl::Status ConfigurationStore::Lock() {
   if (lock_.ok()) return absl::OkStatus();
   const std::string path = absl::StrCat(folder_, "/lock");
   UniqueFd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!lock.ok()) return absl::UnavailableError(absl::StrCat("cannot open ", path, ": ", std::strerror(errno)));
+  if (!lock.ok()) return DiskProblem("open", path, errno);
   for (absl::Duration waited; flock(lock.get(), LOCK_EX | LOCK_NB) < 0; waited += kPause) {
-    if (errno != EWOULDBLOCK && errno != EINTR) {
-      return absl::UnavailableError(absl::StrCat("cannot lock ", path, ": ", std::strerror(errno)));
-    }
+    if (errno != EWOULDBLOCK && errno != EINTR) return DiskProblem("lock", path, errno);
     if (waited >= kPatience) {
       return absl::AbortedError(absl::StrCat("another act on ", target_, " has been running for ",
                                              absl::FormatDuration(kPatience), "; try again when it has ended"));
@@ -151,11 +149,7 @@ std::string ConfigurationTree::PathOf(absl::string_view path) const {
 }
 
 absl::Status ConfigurationTree::Problem(absl::string_view what, const std::string& path, int error) const {
-  const std::string message = absl::StrCat("cannot ", what, " ", PathOf(path), ": ", std::strerror(error));
-  if (error == ENOSPC || error == EDQUOT) {
-    return absl::ResourceExhaustedError(absl::StrCat(message, "; free space there"));
-  }
-  return absl::UnavailableError(message);
+  return DiskProblem(what, PathOf(path), error);
 }
 
 absl::StatusOr<GuardedDirectory> ConfigurationTree::FolderOf(const std::string& path) const {

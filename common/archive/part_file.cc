@@ -18,14 +18,6 @@
 namespace jettyfleet {
 namespace {
 
-absl::Status Problem(absl::string_view what, const std::string& path, int error) {
-  const std::string message = absl::StrCat("cannot ", what, " ", path, ": ", std::strerror(error));
-  if (error == ENOSPC || error == EDQUOT || error == EFBIG) {
-    return absl::ResourceExhaustedError(absl::StrCat(message, ": free space there"));
-  }
-  return absl::UnavailableError(message);
-}
-
 // Whether `path` is still the file behind `fd`: whoever held the lock before may have renamed or removed it.
 bool IsStill(const std::string& path, const struct stat& about) {
   struct stat named;
@@ -34,15 +26,23 @@ bool IsStill(const std::string& path, const struct stat& about) {
 
 }  // namespace
 
+absl::Status DiskProblem(absl::string_view what, const std::string& path, int error) {
+  const std::string message = absl::StrCat("cannot ", what, " ", path, ": ", std::strerror(error));
+  if (error == ENOSPC || error == EDQUOT || error == EFBIG) {
+    return absl::ResourceExhaustedError(absl::StrCat(message, ": free space there"));
+  }
+  return absl::UnavailableError(message);
+}
+
 WriteCall SystemWrite() {
   return [](int fd, const void* data, std::size_t size) { return write(fd, data, size); };
 }
 
 absl::StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& path, WriteCall write) {
   UniqueFd fd(open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!fd.ok()) return Problem("write", path, errno);
+  if (!fd.ok()) return DiskProblem("write", path, errno);
   struct stat about;
-  if (fstat(fd.get(), &about) < 0) return Problem("look at", path, errno);
+  if (fstat(fd.get(), &about) < 0) return DiskProblem("look at", path, errno);
   if (flock(fd.get(), LOCK_EX | LOCK_NB) < 0 || !IsStill(path, about)) {
     return absl::AbortedError(absl::StrCat("somebody else is writing ", path, " just now; try again"));
   }
@@ -55,7 +55,7 @@ absl::StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& path
 
 absl::Status PartFile::Truncate(uint64_t size) {
   if (size >= size_) return absl::OkStatus();
-  if (ftruncate(fd_.get(), static_cast<off_t>(size)) < 0) return Problem("cut", path_, errno);
+  if (ftruncate(fd_.get(), static_cast<off_t>(size)) < 0) return DiskProblem("cut", path_, errno);
   size_ = size;
   return absl::OkStatus();
 }
@@ -64,7 +64,7 @@ absl::Status PartFile::Append(absl::string_view data) {
   while (!data.empty()) {
     const ssize_t written = write_(fd_.get(), data.data(), data.size());
     if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return Problem("write", path_, errno);
+    if (written < 0) return DiskProblem("write", path_, errno);
     size_ += static_cast<uint64_t>(written);
     data.remove_prefix(static_cast<std::size_t>(written));
   }
@@ -83,8 +83,8 @@ bool PartFile::Share(int from) {
 }
 
 absl::Status PartFile::PublishAs(const std::string& path) {
-  if (fsync(fd_.get()) < 0) return Problem("sync", path_, errno);
-  if (std::rename(path_.c_str(), path.c_str()) < 0) return Problem("rename", path_, errno);
+  if (fsync(fd_.get()) < 0) return DiskProblem("sync", path_, errno);
+  if (std::rename(path_.c_str(), path.c_str()) < 0) return DiskProblem("rename", path_, errno);
   return SyncDirectoryOf(path);
 }
 

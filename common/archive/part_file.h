@@ -17,6 +17,9 @@
 
 namespace jettyfleet {
 
+// "cannot WHAT PATH" and why, for an errno. ResourceExhausted: the disk is full. Unavailable: anything else.
+absl::Status DiskProblem(absl::string_view what, const std::string& path, int error);
+
 // write(2), or what a test puts in its place.
 using WriteCall = std::function<ssize_t(int fd, const void* data, std::size_t size)>;
 WriteCall SystemWrite();

@@ -1,7 +1,5 @@
 #include "agent/inspect/digest/digest_cache.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,6 +10,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/archive/part_file.h"
 #include "common/file.h"
 #include "common/sha256.h"
 
@@ -31,37 +30,18 @@ uint64_t Nanoseconds(const timespec& time) {
   return static_cast<uint64_t>(time.tv_sec) * 1'000'000'000 + static_cast<uint64_t>(time.tv_nsec);
 }
 
-// 0, or an errno.
-int WriteAll(int fd, const std::string& content) {
-  if (ftruncate(fd, 0) != 0) return errno;
-  std::size_t written = 0;
-  while (written < content.size()) {
-    const ssize_t now = write(fd, content.data() + written, content.size() - written);
-    if (now > 0) written += static_cast<std::size_t>(now);
-    if (now < 0 && errno != EINTR) return errno;
-  }
-  return 0;
-}
-
-// Whether `path` still is the file that was opened by that name.
-bool IsAt(const std::string& path, int fd) {
-  struct stat here, opened;
-  return fstat(fd, &opened) == 0 && lstat(path.c_str(), &here) == 0 && here.st_dev == opened.st_dev &&
-         here.st_ino == opened.st_ino;
-}
-
 absl::Status Replace(const std::string& path, const std::string& content) {
-  const std::string half = absl::StrCat(path, ".new");
-  const int fd = open(half.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
-  if (fd < 0) return absl::UnavailableError(absl::StrCat("cannot write ", half, ": ", strerror(errno)));
-  // Inspections may run side by side. Whoever has the lock has the file, unless it was just renamed.
-  const bool ours = flock(fd, LOCK_EX | LOCK_NB) == 0 && IsAt(half, fd);
-  int error = ours ? WriteAll(fd, content) : 0;
-  if (ours && error == 0 && rename(half.c_str(), path.c_str()) != 0) error = errno;
-  if (error != 0) unlink(half.c_str());
-  close(fd);
-  if (error == 0) return absl::OkStatus();
-  return absl::UnavailableError(absl::StrCat("cannot write ", path, ": ", strerror(error)));
+  const absl::StatusOr<std::unique_ptr<PartFile>> opened = PartFile::Open(absl::StrCat(path, ".new"));
+  // Inspections may run side by side. Whoever has the lock has the file.
+  if (absl::IsAborted(opened.status())) return absl::OkStatus();
+  if (!opened.ok()) return opened.status();
+  PartFile& half = **opened;
+  absl::Status written = half.Truncate(0);
+  if (written.ok()) written = half.Append(content);
+  // Not PublishAs: a cache is not worth a sync.
+  if (written.ok() && rename(half.path().c_str(), path.c_str()) != 0) written = DiskProblem("write", path, errno);
+  if (!written.ok()) unlink(half.path().c_str());
+  return written;
 }
 
 }  // namespace
