@@ -48,7 +48,6 @@ std::optional<std::string> AptSetting(const char* name) {
   return asked.out;
 }
 
-constexpr char kUnitInterface[] = "org.freedesktop.systemd1.Unit";
 constexpr const char* kUnits[] = {"corosync.service", "pacemaker.service", "pcsd.service"};
 
 std::vector<std::string> UpdateUnits() {
@@ -61,22 +60,12 @@ absl::StatusOr<std::vector<v1::EnabledFact>> AskUnitFiles(const std::vector<std:
   SystemBus bus(open);
   std::vector<v1::EnabledFact> facts;
   for (const std::string& unit : units) {
-    std::string state;
-    const absl::Status status = bus.Call(
-        UnitObjectPath(unit), kPropertiesInterface, "Get",
-        [](sd_bus_message* call) { return sd_bus_message_append(call, "ss", kUnitInterface, "UnitFileState"); },
-        [&state](sd_bus_message* answer) {
-          const char* text = nullptr;
-          const int read = sd_bus_message_read(answer, "v", "s", &text);
-          if (read >= 0) state = text;
-          return read;
-        });
-    if (!status.ok()) return status;
-    if (state.empty()) continue;
-    v1::EnabledFact fact;
+    const absl::StatusOr<std::string> state = bus.UnitProperty(unit, "UnitFileState");
+    if (!state.ok()) return state.status();
+    if (state->empty()) continue;
+    v1::EnabledFact& fact = facts.emplace_back();
     fact.set_unit(unit);
-    fact.set_unit_file_state(state);
-    facts.push_back(fact);
+    fact.set_unit_file_state(*state);
   }
   return facts;
 }

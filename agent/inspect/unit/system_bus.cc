@@ -62,6 +62,21 @@ absl::Status SystemBus::Call(const std::string& path, const char* interface, con
   return status;
 }
 
+absl::StatusOr<std::string> SystemBus::UnitProperty(const std::string& unit, const char* name) {
+  std::string value;
+  const absl::Status asked = Call(
+      UnitObjectPath(unit), kPropertiesInterface, "Get",
+      [name](sd_bus_message* call) { return sd_bus_message_append(call, "ss", "org.freedesktop.systemd1.Unit", name); },
+      [&value](sd_bus_message* answer) {
+        const char* text = nullptr;
+        const int read = sd_bus_message_read(answer, "v", "s", &text);
+        if (read > 0) value = text;
+        return read;
+      });
+  if (!asked.ok()) return asked;
+  return value;
+}
+
 std::string UnitObjectPath(const std::string& unit) {
   char* path = nullptr;
   if (sd_bus_path_encode(kUnitPathPrefix, unit.c_str(), &path) < 0) return kUnitPathPrefix;

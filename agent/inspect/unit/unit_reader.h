@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "absl/types/span.h"
@@ -39,6 +40,9 @@ class SystemBus {
   // in time. Messages are one line.
   absl::Status Call(const std::string& path, const char* interface, const char* member,
                     const std::function<int(sd_bus_message*)>& fill, const std::function<int(sd_bus_message*)>& read);
+
+  // A text among the properties that every unit has. `unit` with its suffix; asking makes systemd load it.
+  absl::StatusOr<std::string> UnitProperty(const std::string& unit, const char* name);
 
  private:
   absl::Status Ready();
