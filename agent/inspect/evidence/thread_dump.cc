@@ -1,6 +1,5 @@
 #include <fcntl.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/un.h>
@@ -21,6 +20,7 @@
 #include "absl/time/clock.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/evidence/collect.h"
+#include "agent/inspect/path/mountinfo.h"
 #include "common/file.h"
 #include "common/unique_fd.h"
 
@@ -105,16 +105,6 @@ absl::StatusOr<std::string> ReadAll(int fd, absl::Time until) {
   return text;
 }
 
-// Sees files as the process does. By /proc/PID/root its own user may not, where the process has a capability.
-absl::Status EnterRootOf(pid_t pid) {
-  const UniqueFd mounts(open(absl::StrCat("/proc/", pid, "/ns/mnt").c_str(), O_RDONLY | O_CLOEXEC));
-  const UniqueFd root(open(absl::StrCat("/proc/", pid, "/root").c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  const bool entered = mounts.ok() && root.ok() && setns(mounts.get(), CLONE_NEWNS) == 0 && fchdir(root.get()) == 0 &&
-                       chroot(".") == 0 && chdir("/") == 0;
-  return entered ? absl::OkStatus()
-                 : absl::UnavailableError(absl::StrCat("its files cannot be seen: ", std::strerror(errno)));
-}
-
 }  // namespace
 
 absl::StatusOr<std::string> ThreadDump(pid_t pid, const std::string& own, absl::Duration patience,
@@ -147,7 +137,8 @@ std::optional<int> RunThreadDump(int argc, char** argv) {
   const absl::StatusOr<std::string> status = ReadSmallFile(absl::StrCat("/proc/", pid, "/status"), kMaxStatus);
   const absl::StatusOr<Credentials> user = status.ok() ? ParseCredentials(*status) : status.status();
   absl::Status ready = user.status();
-  if (ready.ok()) ready = EnterRootOf(pid);
+  // By /proc/PID/root its own user may not see the process's files, where the process has a capability.
+  if (ready.ok()) ready = EnterMountNamespace(static_cast<uint32_t>(pid));
   if (ready.ok()) ready = TakeOn(*user);
   const absl::StatusOr<std::string> dump =
       ready.ok() ? ThreadDump(pid, OwnNumber(pid, *status), kLongestDump, "/tmp") : ready;
