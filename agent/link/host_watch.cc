@@ -1,4 +1,4 @@
-#include <arpa/inet.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -27,22 +27,13 @@ constexpr int kGoneMilliseconds = 10'000;
 std::string FarEnd(int fd) {
   sockaddr_storage address{};
   socklen_t size = sizeof(address);
-  if (getpeername(fd, reinterpret_cast<sockaddr*>(&address), &size) != 0) return "";
-  char text[INET6_ADDRSTRLEN] = {};
-  if (address.ss_family == AF_INET) {
-    const auto& v4 = reinterpret_cast<const sockaddr_in&>(address);
-    inet_ntop(AF_INET, &v4.sin_addr, text, sizeof text);
-    return absl::StrCat(text, ":", ntohs(v4.sin_port));
-  }
-  if (address.ss_family != AF_INET6) return "";
-  const auto& v6 = reinterpret_cast<const sockaddr_in6&>(address);
-  // gRPC connects to both families with sockets of this one.
-  if (IN6_IS_ADDR_V4MAPPED(&v6.sin6_addr)) {
-    inet_ntop(AF_INET, &v6.sin6_addr.s6_addr[12], text, sizeof text);
-  } else {
-    inet_ntop(AF_INET6, &v6.sin6_addr, text, sizeof text);
-  }
-  return absl::StrCat(text, ":", ntohs(v6.sin6_port));
+  sockaddr* const peer = reinterpret_cast<sockaddr*>(&address);
+  if (getpeername(fd, peer, &size) != 0 || (peer->sa_family != AF_INET && peer->sa_family != AF_INET6)) return "";
+  char host[NI_MAXHOST];
+  char port[NI_MAXSERV];
+  if (getnameinfo(peer, size, host, sizeof host, port, sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) return "";
+  // gRPC connects to both families with sockets of IPv6.
+  return absl::StrCat(absl::StripPrefix(host, "::ffff:"), ":", port);
 }
 
 absl::Status Watch(int fd) {
