@@ -8,8 +8,6 @@
 #include <cstddef>
 #include <cstdio>
 #include <cstring>
-#include <filesystem>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
 
@@ -98,6 +96,17 @@ absl::Status WriteNewFile(const std::string& path, absl::string_view content, mo
   const int error = FillAndName(file.get(), temporary, path, content, mode);
   unlink(temporary.c_str());
   return error == 0 ? absl::OkStatus() : SystemError(path, error);
+}
+
+std::vector<std::filesystem::path> PathsIn(const std::string& directory, std::error_code* error) {
+  std::vector<std::filesystem::path> paths;
+  std::error_code failed;
+  for (std::filesystem::directory_iterator entry(directory, failed), end; !failed && entry != end;
+       entry.increment(failed)) {
+    paths.push_back(entry->path());
+  }
+  if (error != nullptr) *error = failed;
+  return paths;
 }
 
 FileVersion VersionOf(const std::string& path) {

@@ -7,7 +7,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <string>
+#include <system_error>
+#include <vector>
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
@@ -35,6 +38,9 @@ int WriteAll(int fd, absl::string_view content);
 // Makes `path` with all of `content` and `mode`, durable, or leaves nothing behind. AlreadyExists: something is there,
 // and is left alone. Others can never see it half written or with a wider mode.
 absl::Status WriteNewFile(const std::string& path, absl::string_view content, mode_t mode);
+
+// Paths of what is in `directory`, in no order, as far as it can be listed; `error` says why no further.
+std::vector<std::filesystem::path> PathsIn(const std::string& directory, std::error_code* error = nullptr);
 
 // Tells a file from what it was: whoever writes or replaces it makes another version.
 struct FileVersion {

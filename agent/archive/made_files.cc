@@ -2,7 +2,6 @@
 #include <cstddef>
 #include <cstring>
 #include <filesystem>
-#include <system_error>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -14,6 +13,7 @@
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/unit/unit_reader.h"
+#include "common/file.h"
 #include "common/run_command.h"
 #include "common/text.h"
 
@@ -50,11 +50,9 @@ absl::Status RemoveMadeFiles(const UnitState& unit, const std::string& archive) 
                                       "-rf",
                                       "--"};
   const std::size_t without_files = command.size();
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(layout.base + "/work", error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (!IsMadeOf(entry->path().filename().string(), archive)) continue;
-    for (const char* const part : {"webapp", "jsp"}) command.push_back((entry->path() / part).string());
+  for (const std::filesystem::path& entry : PathsIn(layout.base + "/work")) {
+    if (!IsMadeOf(entry.filename().string(), archive)) continue;
+    for (const char* const part : {"webapp", "jsp"}) command.push_back((entry / part).string());
   }
   if (command.size() == without_files) return absl::OkStatus();
   const CommandOutput ran = RunCommand(command, kLongestRemoval);

@@ -181,12 +181,10 @@ absl::Status PendingSwitch::Disarm() const {
 
 absl::StatusOr<std::vector<v1::SwitchArchive>> PendingSwitches(const StagerPlaces& places) {
   std::vector<v1::SwitchArchive> pending;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(RecordsIn(places), error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (entry->path().extension() != ".json") continue;
+  for (const std::filesystem::path& entry : PathsIn(RecordsIn(places))) {
+    if (entry.extension() != ".json") continue;
     v1::SwitchRecord record;
-    if (absl::Status read = ReadJsonFile(entry->path().string(), &record); !read.ok()) return read;
+    if (absl::Status read = ReadJsonFile(entry.string(), &record); !read.ok()) return read;
     pending.push_back(std::move(*record.mutable_act()));
   }
   return pending;

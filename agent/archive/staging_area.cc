@@ -118,11 +118,9 @@ absl::Status StagingArea::OpenDirectory(bool make) {
 }
 
 void StagingArea::RetainDigests() {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(Reached(directory_.get()), error), end; !error && entry != end;
-       entry.increment(error)) {
+  for (const std::filesystem::path& entry : PathsIn(Reached(directory_.get()))) {
     struct stat about;
-    if (fstatat(directory_.get(), entry->path().filename().c_str(), &about, AT_SYMLINK_NOFOLLOW) == 0) {
+    if (fstatat(directory_.get(), entry.filename().c_str(), &about, AT_SYMLINK_NOFOLLOW) == 0) {
       memory_->Retain(about);
     }
   }
@@ -169,9 +167,8 @@ absl::Status StagingArea::CheckIsOwn(const std::string& operation, const std::st
   if (absl::Status noted = ReplaceFile(At(own), operation); !noted.ok()) return Told(noted);
   std::vector<std::string> others;
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(Reached(directory_.get()), error), end; !error && entry != end;
-       entry.increment(error)) {
-    const std::string name = entry->path().filename().string();
+  for (const std::filesystem::path& entry : PathsIn(Reached(directory_.get()), &error)) {
+    const std::string name = entry.filename().string();
     if (name == own || !absl::StartsWith(name, kStagedBy)) continue;
     const absl::StatusOr<std::string> staged_for = ReadSmallFile(At(name), kLongestOperation);
     if (staged_for.ok() && *staged_for == operation) others.push_back(name.substr(std::strlen(kStagedBy)));
@@ -354,9 +351,8 @@ absl::Status StagingArea::RemoveStaged(const std::string& sha256) const {
 absl::Status StagingArea::Prune(const std::string& sha256, const std::string& in_place, std::size_t keep) const {
   std::vector<std::pair<absl::Time, std::string>> others;  // when its name or place changed last
   std::error_code error;
-  for (std::filesystem::directory_iterator entry(Reached(directory_.get()), error), end; !error && entry != end;
-       entry.increment(error)) {
-    const std::string name = entry->path().filename().string();
+  for (const std::filesystem::path& entry : PathsIn(Reached(directory_.get()), &error)) {
+    const std::string name = entry.filename().string();
     if (absl::EndsWith(name, kPartSuffix)) {
       if (absl::Status removed = RemoveLeftPart(name); !removed.ok()) return removed;
     }

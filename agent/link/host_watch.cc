@@ -7,13 +7,13 @@
 #include <cerrno>
 #include <filesystem>
 #include <string>
-#include <system_error>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/strip.h"
 #include "agent/link/coordinator_link.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 namespace {
@@ -61,11 +61,9 @@ absl::Status WatchHostOf(absl::string_view peer) {
   absl::Status done = absl::NotFoundError(absl::StrCat("no connection of this process goes to ", peer));
   if (address.empty()) return done;
   // gRPC does not give away its sockets.
-  std::error_code error;
-  std::filesystem::directory_iterator files("/proc/self/fd", error);
-  for (; !error && files != std::filesystem::directory_iterator(); files.increment(error)) {
+  for (const std::filesystem::path& entry : PathsIn("/proc/self/fd")) {
     int fd = -1;
-    if (!absl::SimpleAtoi(files->path().filename().string(), &fd) || FarEnd(fd) != wanted) continue;
+    if (!absl::SimpleAtoi(entry.filename().string(), &fd) || FarEnd(fd) != wanted) continue;
     if (done = Watch(fd); !done.ok()) return done;
   }
   return done;

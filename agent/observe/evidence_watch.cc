@@ -1,12 +1,12 @@
 #include "agent/observe/evidence_watch.h"
 
 #include <filesystem>
-#include <system_error>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "agent/json_file.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "common/unit_process.h"
 #include "proto/agent_state.pb.h"
@@ -80,13 +80,10 @@ void EvidenceWatch::Collect(const std::string& unit, const std::string& why) {
 }
 
 void EvidenceWatch::AddTo(v1::HostReport* report) const {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(options_.state_dir + "/evidence", error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (entry->path().extension() != ".json") continue;
+  for (const std::filesystem::path& entry : PathsIn(options_.state_dir + "/evidence")) {
+    if (entry.extension() != ".json") continue;
     v1::EvidenceRecord record;
-    if (ReadJsonFile(entry->path().string(), &record).ok())
-      *report->add_evidence() = std::move(*record.mutable_evidence());
+    if (ReadJsonFile(entry.string(), &record).ok()) *report->add_evidence() = std::move(*record.mutable_evidence());
   }
 }
 

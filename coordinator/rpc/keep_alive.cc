@@ -6,11 +6,11 @@
 
 #include <cerrno>
 #include <filesystem>
-#include <system_error>
 #include <vector>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 namespace {
@@ -34,11 +34,9 @@ bool ListensOn(int fd, int port) {
 // gRPC gives away neither the sockets that listen nor those that come of them.
 std::vector<int> ListenersOn(int port) {
   std::vector<int> found;
-  std::error_code error;
-  std::filesystem::directory_iterator files("/proc/self/fd", error);
-  for (; !error && files != std::filesystem::directory_iterator(); files.increment(error)) {
+  for (const std::filesystem::path& entry : PathsIn("/proc/self/fd")) {
     int fd = -1;
-    if (absl::SimpleAtoi(files->path().filename().string(), &fd) && ListensOn(fd, port)) found.push_back(fd);
+    if (absl::SimpleAtoi(entry.filename().string(), &fd) && ListensOn(fd, port)) found.push_back(fd);
   }
   return found;
 }

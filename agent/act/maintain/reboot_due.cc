@@ -59,10 +59,8 @@ absl::Time MadeAt(const std::string& path) {
 
 std::vector<std::string> InstalledKernels(const std::string& directory) {
   std::vector<std::string> releases;
-  std::error_code error;
-  for (std::filesystem::directory_iterator files(directory, error), end; !error && files != end;
-       files.increment(error)) {
-    const std::string name = files->path().filename().string();
+  for (const std::filesystem::path& entry : PathsIn(directory)) {
+    const std::string name = entry.filename().string();
     if (absl::StartsWith(name, kKernel) && releases.size() < kMostKernels) {
       releases.push_back(name.substr(sizeof kKernel - 1));
     }
@@ -112,11 +110,9 @@ bool IsService(const std::string& process) {
 
 std::string WhatLibrariesSay(const std::string& processes) {
   std::set<std::string> users;
-  std::error_code error;
-  for (std::filesystem::directory_iterator files(processes, error), end; !error && files != end;
-       files.increment(error)) {
-    const std::string process = files->path().string();
-    if (!absl::ascii_isdigit(files->path().filename().string()[0])) continue;
+  for (const std::filesystem::path& entry : PathsIn(processes)) {
+    const std::string process = entry.string();
+    if (!absl::ascii_isdigit(entry.filename().string()[0])) continue;
     std::ifstream maps(process + "/maps");
     bool uses_replaced = false;
     for (std::string line; !uses_replaced && std::getline(maps, line);) uses_replaced = IsReplacedLibrary(line);

@@ -7,6 +7,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "agent/json_file.h"
+#include "common/file.h"
 #include "proto/configuration.pb.h"
 
 namespace jettyfleet {
@@ -15,11 +16,9 @@ namespace {
 // By path with links resolved, as far as the folders go.
 std::map<std::string, v1::LedgerFile> WrittenFiles(const std::string& state_dir) {
   std::map<std::string, v1::LedgerFile> written;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(absl::StrCat(state_dir, "/configuration"), error), end;
-       !error && entry != end; entry.increment(error)) {
+  for (const std::filesystem::path& entry : PathsIn(absl::StrCat(state_dir, "/configuration"))) {
     v1::ConfigurationLedger ledger;
-    if (!ReadJsonFile((entry->path() / "ledger.json").string(), &ledger).ok()) continue;
+    if (!ReadJsonFile((entry / "ledger.json").string(), &ledger).ok()) continue;
     std::error_code ignored;
     const std::filesystem::path target = std::filesystem::weakly_canonical(ledger.target(), ignored);
     for (const v1::LedgerFile& file : ledger.files()) written[(target / file.path()).string()] = file;

@@ -76,9 +76,8 @@ class Evidence {
   void MakeRoom() const {
     std::vector<std::filesystem::path> kept;
     std::error_code error;
-    for (std::filesystem::directory_iterator entry(folder_, error), end; !error && entry != end;
-         entry.increment(error)) {
-      if (entry->path().extension() == ".txt") kept.push_back(entry->path());
+    for (const std::filesystem::path& entry : PathsIn(folder_)) {
+      if (entry.extension() == ".txt") kept.push_back(entry);
     }
     std::sort(kept.rbegin(), kept.rend());
     uint64_t bytes = 0;
@@ -133,10 +132,8 @@ std::string Memory(const std::string& process) {
 // As the kernel sees them: also those of a JVM that is frozen and gives no dump.
 std::string Threads(const std::string& process) {
   std::string text;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(process + "/task", error), end; !error && entry != end;
-       entry.increment(error)) {
-    const absl::StatusOr<std::string> status = ReadSmallFile(entry->path().string() + "/status", kLargestStatus);
+  for (const std::filesystem::path& entry : PathsIn(process + "/task")) {
+    const absl::StatusOr<std::string> status = ReadSmallFile(entry.string() + "/status", kLargestStatus);
     if (!status.ok()) continue;
     for (const absl::string_view line : absl::StrSplit(*status, '\n')) {
       if (absl::StartsWith(line, "Name:")) absl::StrAppend(&text, absl::StripAsciiWhitespace(line.substr(5)), ": ");

@@ -118,14 +118,12 @@ absl::StatusOr<v1::MarkerRecord> MarkerStore::Read(const std::string& marker) co
 absl::StatusOr<std::vector<std::string>> MarkerStore::List() const {
   std::vector<std::string> markers;
   std::error_code error;
-  std::filesystem::directory_iterator files(directory_, error);
-  if (error == std::errc::no_such_file_or_directory) return markers;
-  for (; !error && files != std::filesystem::directory_iterator(); files.increment(error)) {
-    const std::filesystem::path& path = files->path();
+  for (const std::filesystem::path& path : PathsIn(directory_, &error)) {
     std::string marker = path.stem().string();
     // Anything else is a file in the writing, or nothing of ours.
     if (path.extension().string() == kSuffix && IsMarkerName(marker)) markers.push_back(std::move(marker));
   }
+  if (error == std::errc::no_such_file_or_directory) return markers;
   if (error) return absl::UnavailableError(absl::StrCat("cannot read ", directory_, ": ", error.message()));
   std::sort(markers.begin(), markers.end());
   return markers;

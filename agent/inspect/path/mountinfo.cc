@@ -13,7 +13,6 @@
 #include <iterator>
 #include <set>
 #include <string>
-#include <system_error>
 #include <utility>
 
 #include "absl/status/statusor.h"
@@ -142,10 +141,8 @@ void CollectSerials(const std::string& udev_data, const std::string& sys_dev_blo
     serials->insert(own.disk_serial);
     return;
   }
-  std::error_code error;
-  std::filesystem::directory_iterator below(absl::StrCat(sys_dev_block, "/", device, "/slaves"), error);
-  for (; !error && below != std::filesystem::directory_iterator(); below.increment(error)) {
-    const std::string number = ReadOrEmpty((below->path() / "dev").string());
+  for (const std::filesystem::path& entry : PathsIn(absl::StrCat(sys_dev_block, "/", device, "/slaves"))) {
+    const std::string number = ReadOrEmpty((entry / "dev").string());
     CollectSerials(udev_data, sys_dev_block, std::string(absl::StripAsciiWhitespace(number)), depth + 1, serials);
   }
 }
