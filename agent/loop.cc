@@ -15,15 +15,13 @@ namespace jettyfleet {
 Timer::Timer(sd_event* event, absl::Duration delay, absl::Duration accuracy, std::function<void()> call)
     : call_(std::move(call)) {
   const uint64_t usec = delay <= absl::ZeroDuration() ? 0 : absl::ToInt64Microseconds(delay);
-  const int made = sd_event_add_time_relative(event, &source_, CLOCK_BOOTTIME, usec,
+  const int made = sd_event_add_time_relative(event, source_.place(), CLOCK_BOOTTIME, usec,
                                               absl::ToInt64Microseconds(accuracy), &Timer::OnTime, this);
   if (made < 0) {
     LogError(absl::StrCat("cannot add a timer to the event loop: errno ", -made));
     std::abort();  // a lost timer would be a wait that never ends
   }
 }
-
-Timer::~Timer() { sd_event_source_disable_unref(source_); }
 
 int Timer::OnTime(sd_event_source*, uint64_t, void* timer) {
   // The call may destroy its own Timer.

@@ -14,17 +14,32 @@
 
 namespace jettyfleet {
 
+// Something that sd-event watches for its owner, and no longer than that lives. It stands behind its descriptor among
+// the owner's members, so that it ends first. Neither it nor its owner moves. Loop thread only.
+class EventSource {
+ public:
+  EventSource() = default;
+  ~EventSource() { Stop(); }
+  EventSource(const EventSource&) = delete;
+  EventSource& operator=(const EventSource&) = delete;
+
+  // For sd_event_add_io and its like to fill, while get() is null.
+  sd_event_source** place() { return &source_; }
+  sd_event_source* get() const { return source_; }
+  void Stop() { source_ = sd_event_source_disable_unref(source_); }
+
+ private:
+  sd_event_source* source_ = nullptr;
+};
+
 // A pending call on a Loop; destroying it cancels the call. Loop thread only.
 class Timer {
  public:
   Timer(sd_event* event, absl::Duration delay, absl::Duration accuracy, std::function<void()> call);
-  ~Timer();
-  Timer(const Timer&) = delete;
-  Timer& operator=(const Timer&) = delete;
 
  private:
   static int OnTime(sd_event_source* source, uint64_t usec, void* timer);
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::function<void()> call_;
 };
 

@@ -30,21 +30,19 @@ constexpr int kDrainTurns = 64;
 // What comes through one pipe from a child. Owned by whoever started it; loop thread only.
 class ChildOutput {
  public:
-  ~ChildOutput() { Stop(); }
-
   // Returns 0 or an errno. On 0 `*write_end` is the child's side, to be closed here once the child has it.
   int Open(sd_event* event, std::size_t limit_bytes, UniqueFd* write_end) {
     limit_bytes_ = limit_bytes;
     if (const int error = OpenPipe(&fd_, write_end); error != 0) return error;
-    return std::max(0, -sd_event_add_io(event, &source_, fd_.get(), EPOLLIN, &ChildOutput::OnReadable, this));
+    return std::max(0, -sd_event_add_io(event, source_.place(), fd_.get(), EPOLLIN, &ChildOutput::OnReadable, this));
   }
 
   // Takes what is there without waiting for more, then stops. A pipe holds little, so this ends soon even where a
   // process that left the group goes on writing.
   void Drain() {
-    for (int turn = 0; turn < kDrainTurns && source_ != nullptr && ReadOnce(); ++turn) {
+    for (int turn = 0; turn < kDrainTurns && source_.get() != nullptr && ReadOnce(); ++turn) {
     }
-    Stop();
+    source_.Stop();
   }
 
   bool overflowed() const { return overflowed_; }
@@ -64,7 +62,7 @@ class ChildOutput {
     if (got < 0 && errno == EINTR) return true;
     if (got < 0 && errno == EAGAIN) return false;
     if (got <= 0) {
-      Stop();
+      source_.Stop();
       return false;
     }
     const std::size_t size = static_cast<std::size_t>(got);
@@ -74,10 +72,8 @@ class ChildOutput {
     return true;
   }
 
-  void Stop() { source_ = sd_event_source_disable_unref(source_); }
-
   UniqueFd fd_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::size_t limit_bytes_ = 0;
   std::string text_;
   bool overflowed_ = false;
@@ -91,8 +87,6 @@ class Child {
   Child(Runner& owner, Loop& loop, Command command, std::function<void(CommandResult)> done)
       : owner_(owner), loop_(loop), command_(std::move(command)), done_(std::move(done)) {}
   ~Child();
-  Child(const Child&) = delete;
-  Child& operator=(const Child&) = delete;
 
   void Begin();
 
@@ -115,7 +109,7 @@ class Child {
   CommandResult result_;
   pid_t pid_ = -1;  // until reaped
   UniqueFd pidfd_;
-  sd_event_source* exit_source_ = nullptr;
+  EventSource exit_source_;
   ChildOutput out_;
   ChildOutput err_;
   bool killed_ = false;
@@ -142,7 +136,6 @@ class Runner final : public ProcessRunner {
 };
 
 Child::~Child() {
-  sd_event_source_disable_unref(exit_source_);
   if (pid_ < 0) return;
   kill(-pid_, SIGKILL);
   // Reap it, but do not hang on a process that hangs in the kernel.
@@ -185,7 +178,7 @@ std::string Child::Start() {
   // Not pidfd_open(2): glibc 2.36 declares it without C linkage.
   pidfd_ = UniqueFd(static_cast<int>(syscall(SYS_pidfd_open, pid_, 0)));
   if (!pidfd_.ok()) return absl::StrCat("pidfd_open: ", std::strerror(errno));
-  error = -sd_event_add_io(loop_.event(), &exit_source_, pidfd_.get(), EPOLLIN, &Child::OnExitEvent, this);
+  error = -sd_event_add_io(loop_.event(), exit_source_.place(), pidfd_.get(), EPOLLIN, &Child::OnExitEvent, this);
   if (error > 0) return absl::StrCat("sd_event_add_io: ", std::strerror(error));
   return "";
 }

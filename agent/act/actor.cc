@@ -82,7 +82,7 @@ Actor::Actor(Loop& loop, ProcessRunner& processes, const Clock& clock, Options o
   if (!options_.haproxy_socket.empty()) haproxy_.emplace(loop, options_.haproxy_socket);
 }
 
-Actor::~Actor() { sd_event_source_disable_unref(watch_); }
+Actor::~Actor() = default;
 
 absl::Status Actor::Open() {
   // First, because it makes the directory.
@@ -98,7 +98,7 @@ absl::Status Actor::Open() {
   }
   damaged_lease_ = leases;
   const int watched =
-      sd_event_add_inotify(loop_.event(), &watch_, leases_.directory().c_str(),
+      sd_event_add_inotify(loop_.event(), watch_.place(), leases_.directory().c_str(),
                            IN_MOVED_TO | IN_MOVED_FROM | IN_DELETE | IN_ONLYDIR, &Actor::OnLeaseFile, this);
   if (watched < 0)
     return absl::UnavailableError(absl::StrCat("cannot watch ", leases_.directory(), ": errno ", -watched));

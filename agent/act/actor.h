@@ -117,7 +117,7 @@ class Actor {
   LookLane looks_;
   MarkerSweeper markers_;
   std::optional<AdminSocket> haproxy_;
-  sd_event_source* watch_ = nullptr;
+  EventSource watch_;
   std::string reported_leases_;
   bool sweep_failed_ = false;
   bool ends_in_silence_ = false;

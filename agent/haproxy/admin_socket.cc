@@ -55,8 +55,6 @@ class AdminSocket::Exchange {
   Exchange(AdminSocket& owner, std::string command, std::function<void(absl::StatusOr<std::string>)> done)
       : owner_(owner), unsent_(std::move(command)), done_(std::move(done)) {}
 
-  ~Exchange() { sd_event_source_disable_unref(source_); }
-
   void Begin(absl::Duration timeout) {
     if (const absl::Status status = CheckCommand(unsent_); !status.ok()) return EndLater(status);
     unsent_ += '\n';
@@ -86,7 +84,7 @@ class AdminSocket::Exchange {
     // A Unix stream connects at once or not at all; EAGAIN is a full backlog.
     if (connect(fd_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) < 0) return Broken("connect", errno);
     const int added =
-        sd_event_add_io(owner_.loop_.event(), &source_, fd_.get(), EPOLLIN | EPOLLOUT, &Exchange::OnReady, this);
+        sd_event_add_io(owner_.loop_.event(), source_.place(), fd_.get(), EPOLLIN | EPOLLOUT, &Exchange::OnReady, this);
     if (added < 0) return Broken("watch", -added);
     return absl::OkStatus();
   }
@@ -107,7 +105,7 @@ class AdminSocket::Exchange {
     const ssize_t sent = send(fd_.get(), unsent_.data(), unsent_.size(), MSG_NOSIGNAL);
     if (sent < 0) return errno == EAGAIN || errno == EINTR ? absl::OkStatus() : Broken("write", errno);
     unsent_.erase(0, static_cast<std::size_t>(sent));
-    if (unsent_.empty()) sd_event_source_set_io_events(source_, EPOLLIN);
+    if (unsent_.empty()) sd_event_source_set_io_events(source_.get(), EPOLLIN);
     return absl::OkStatus();
   }
 
@@ -148,7 +146,7 @@ class AdminSocket::Exchange {
   std::string answer_;
   std::function<void(absl::StatusOr<std::string>)> done_;
   UniqueFd fd_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::unique_ptr<Timer> timer_;
 };
 

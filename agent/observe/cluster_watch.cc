@@ -62,17 +62,12 @@ ClusterLogWatch::ClusterLogWatch(Loop& loop, std::string log, std::function<void
       name_(log.substr(log.rfind('/') + 1)),
       on_change_(std::move(on_change)) {}
 
-ClusterLogWatch::~ClusterLogWatch() { sd_event_source_disable_unref(source_); }
-
 void ClusterLogWatch::Begin() {
-  if (source_ != nullptr || directory_.empty()) return;
+  if (source_.get() != nullptr || directory_.empty()) return;
   // The directory and not the file, which may be replaced when logs are rotated.
-  if (sd_event_add_inotify(loop_.event(), &source_, directory_.c_str(), IN_MODIFY | IN_MOVED_TO | IN_ONLYDIR,
-                           &ClusterLogWatch::OnFile, this) < 0) {
-    source_ = nullptr;
-    return;
-  }
-  ReadNews();
+  const int added = sd_event_add_inotify(loop_.event(), source_.place(), directory_.c_str(),
+                                         IN_MODIFY | IN_MOVED_TO | IN_ONLYDIR, &ClusterLogWatch::OnFile, this);
+  if (added >= 0) ReadNews();
 }
 
 int ClusterLogWatch::OnFile(sd_event_source*, const inotify_event* event, void* watch) {
@@ -124,15 +119,11 @@ bool ClusterLogWatch::ReadNews() {
 CibWatch::CibWatch(Loop& loop, std::string directory, std::function<void()> on_change)
     : loop_(loop), directory_(std::move(directory)), on_change_(std::move(on_change)) {}
 
-CibWatch::~CibWatch() { sd_event_source_disable_unref(source_); }
-
 void CibWatch::Begin() {
-  if (source_ != nullptr) return;
+  if (source_.get() != nullptr) return;
   // No such directory: Pacemaker is not installed here. The coordinator asks for the CIB all the same.
-  if (sd_event_add_inotify(loop_.event(), &source_, directory_.c_str(), IN_MOVED_TO | IN_ONLYDIR, &CibWatch::OnFile,
-                           this) < 0) {
-    source_ = nullptr;
-  }
+  sd_event_add_inotify(loop_.event(), source_.place(), directory_.c_str(), IN_MOVED_TO | IN_ONLYDIR, &CibWatch::OnFile,
+                       this);
 }
 
 int CibWatch::OnFile(sd_event_source*, const inotify_event* event, void* watch) {

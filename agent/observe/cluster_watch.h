@@ -22,9 +22,6 @@ class CibWatch {
  public:
   // `directory`: /var/lib/pacemaker/cib.
   CibWatch(Loop& loop, std::string directory, std::function<void()> on_change);
-  ~CibWatch();
-  CibWatch(const CibWatch&) = delete;
-  CibWatch& operator=(const CibWatch&) = delete;
 
   // Begins to watch. Call it again where Pacemaker may have been installed since; has no effect while it watches.
   void Begin();
@@ -35,7 +32,7 @@ class CibWatch {
   Loop& loop_;
   const std::string directory_;
   const std::function<void()> on_change_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::unique_ptr<Timer> soon_;  // several changes in a row are told once
 };
 
@@ -50,9 +47,6 @@ class ClusterLogWatch {
  public:
   // `on_change` comes at most 20 times in a row, and once every 2 s when the log never rests.
   ClusterLogWatch(Loop& loop, std::string log, std::function<void()> on_change);
-  ~ClusterLogWatch();
-  ClusterLogWatch(const ClusterLogWatch&) = delete;
-  ClusterLogWatch& operator=(const ClusterLogWatch&) = delete;
 
   // Begins to watch. Call it again where Pacemaker may have been installed since; has no effect while it watches.
   void Begin();
@@ -68,7 +62,7 @@ class ClusterLogWatch {
   const std::string directory_;
   const std::string name_;
   const std::function<void()> on_change_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::unique_ptr<Timer> soon_;
   uint64_t inode_ = 0;
   int64_t read_to_ = 0;

@@ -106,7 +106,7 @@ AddressObserver::AddressObserver(Loop& loop, std::function<void(v1::HostChange)>
   address.nl_groups = RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR;
   const bool listens = socket_.ok() &&
                        bind(socket_.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0 &&
-                       sd_event_add_io(loop.event(), &source_, socket_.get(), EPOLLIN, &OnNews, this) >= 0;
+                       sd_event_add_io(loop.event(), source_.place(), socket_.get(), EPOLLIN, &OnNews, this) >= 0;
   if (!listens) LogWarning("cannot watch this host's addresses: a virtual IP that comes or goes is not seen");
   Read();
 }

@@ -31,9 +31,6 @@ namespace jettyfleet {
 class AddressObserver {
  public:
   AddressObserver(Loop& loop, std::function<void(v1::HostChange)> on_change);
-  ~AddressObserver() { sd_event_source_disable_unref(source_); }
-  AddressObserver(const AddressObserver&) = delete;
-  AddressObserver& operator=(const AddressObserver&) = delete;
 
   // Without loopback and link-local ones.
   const v1::BalancerFact& fact() const { return fact_; }
@@ -44,7 +41,7 @@ class AddressObserver {
 
   const std::function<void(v1::HostChange)> on_change_;
   UniqueFd socket_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   v1::BalancerFact fact_;
 };
 

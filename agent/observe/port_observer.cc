@@ -33,8 +33,6 @@ PortObserver::PortObserver(Loop& loop, std::function<const v1::UnitFact*(const s
                            std::function<void(v1::HostChange)> on_change, ControlGroupRoots roots)
     : loop_(loop), unit_(std::move(unit)), on_change_(std::move(on_change)), roots_(std::move(roots)) {}
 
-PortObserver::~PortObserver() { sd_event_source_disable_unref(events_); }
-
 void PortObserver::SetWatched(std::vector<WatchedPort> ports) {
   if (ports == watched_) return;
   watched_ = std::move(ports);
@@ -64,7 +62,8 @@ void PortObserver::WatchEvents() {
           absl::StrCat("closed ports will be noticed later than usual: ", std::string(fd.status().message())));
     }
     events_fd_ = *std::move(fd);
-    if (sd_event_add_io(loop_.event(), &events_, events_fd_.get(), EPOLLIN, &PortObserver::OnDestroyed, this) < 0) {
+    const int added = sd_event_add_io(loop_.event(), events_.place(), events_fd_.get(), EPOLLIN, &OnDestroyed, this);
+    if (added < 0) {
       LogWarning("closed ports will be noticed later than usual: the event loop takes no more descriptors");
     }
   }

@@ -33,9 +33,6 @@ class PortObserver {
   // `unit` tells what is known of a unit; nullptr: nothing.
   PortObserver(Loop& loop, std::function<const v1::UnitFact*(const std::string&)> unit,
                std::function<void(v1::HostChange)> on_change, ControlGroupRoots roots = {});
-  ~PortObserver();
-  PortObserver(const PortObserver&) = delete;
-  PortObserver& operator=(const PortObserver&) = delete;
 
   void SetWatched(std::vector<WatchedPort> ports);
   // A unit's fact changed.
@@ -68,7 +65,7 @@ class PortObserver {
   // By cookie and unit. To find a stranger costs a walk over all processes, too much for each of the quick dumps.
   std::map<std::pair<uint64_t, std::string>, Holder> holders_;
   UniqueFd events_fd_;
-  sd_event_source* events_ = nullptr;
+  EventSource events_;
   std::unique_ptr<Timer> next_;
   // Dumps in quick succession since the last change; they become fewer when nothing happens.
   int hurried_ = 0;

@@ -29,11 +29,9 @@ MaintenanceWatch::MaintenanceWatch(Loop& loop, const Clock& clock, Paths paths,
       files_(paths_.state_dir),
       on_change_(std::move(on_change)) {}
 
-MaintenanceWatch::~MaintenanceWatch() { sd_event_source_disable_unref(source_); }
-
 void MaintenanceWatch::Start() {
-  const int watched = sd_event_add_inotify(loop_.event(), &source_, paths_.state_dir.c_str(), IN_MOVED_TO | IN_ONLYDIR,
-                                           &MaintenanceWatch::OnFile, this);
+  const int watched = sd_event_add_inotify(loop_.event(), source_.place(), paths_.state_dir.c_str(),
+                                           IN_MOVED_TO | IN_ONLYDIR, &MaintenanceWatch::OnFile, this);
   if (watched < 0) LogWarning(absl::StrCat("cannot watch ", paths_.state_dir, ": errno ", -watched));
   Look();
 }

@@ -27,9 +27,6 @@ class MaintenanceWatch {
 
   // `on_change` gets what has changed, never from inside a call.
   MaintenanceWatch(Loop& loop, const Clock& clock, Paths paths, std::function<void(const v1::HostChange&)> on_change);
-  ~MaintenanceWatch();
-  MaintenanceWatch(const MaintenanceWatch&) = delete;
-  MaintenanceWatch& operator=(const MaintenanceWatch&) = delete;
 
   void Start();
   // Adds what is known now.
@@ -49,7 +46,7 @@ class MaintenanceWatch {
   v1::MaintenanceFact maintenance_;
   v1::PatchFact patches_;
   std::optional<std::string> reboot_reason_;
-  sd_event_source* source_ = nullptr;
+  EventSource source_;
   std::unique_ptr<Timer> timer_;
 };
 
