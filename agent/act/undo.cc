@@ -49,11 +49,14 @@ struct Hands {
   bool ReadLeases() {
     const absl::Status read = leases.Reload();
     if (read.ok() || absl::IsNotFound(read)) return true;
-    NotUndone(read.message());
-    return false;
+    return NotUndone(read.message());
   }
   void Undone(absl::string_view what) { out << "undone: " << what << std::endl; }
-  void NotUndone(absl::string_view what) { out << "not undone: " << what << std::endl; }
+  // False, for whoever answers whether all is undone.
+  bool NotUndone(absl::string_view what) {
+    out << "not undone: " << what << std::endl;
+    return false;
+  }
   void Say(absl::string_view line) { out << line << std::endl; }
 
   const std::unique_ptr<AdminSocket> haproxy;
@@ -77,8 +80,7 @@ Task<bool> UndoOnHost(Hands& hands, v1::LeaseRecord record) {
     hands.Say(absl::StrCat("left unchanged: ", result.message()));
     co_return true;
   }
-  hands.NotUndone(absl::StrCat(what, ": ", result.message()));
-  co_return false;
+  co_return hands.NotUndone(absl::StrCat(what, ": ", result.message()));
 }
 
 Task<int> UndoLease(Hands& hands, std::string lease_id) {
@@ -112,10 +114,7 @@ Task<int> UndoLease(Hands& hands, std::string lease_id) {
 Task<bool> UndoTables(Hands& hands) {
   const absl::StatusOr<std::vector<std::string>> tables = co_await OurTables(hands.tools);
   if (absl::IsNotFound(tables.status())) co_return true;
-  if (!tables.ok()) {
-    hands.NotUndone(tables.status().message());
-    co_return false;
-  }
+  if (!tables.ok()) co_return hands.NotUndone(tables.status().message());
   bool whole = true;
   for (const std::string& table : *tables) {
     // Its own lease could not be undone, which was said.
@@ -201,15 +200,9 @@ Task<bool> UndoCib(Hands& hands) {
   absl::StatusOr<CibDocument> cib = co_await hands.cib.Read();
   if (hands.cib.IsNoClusterNode(cib.status()) && !hands.leases.HasCibLease()) co_return true;
   if (HasLeftItsCluster(hands, cib.status())) co_return ForgetCibRecords(hands);
-  if (!cib.ok()) {
-    hands.NotUndone(cib.status().message());
-    co_return false;
-  }
+  if (!cib.ok()) co_return hands.NotUndone(cib.status().message());
   const absl::Status quorum = co_await hands.cib.CheckQuorum();
-  if (!quorum.ok()) {
-    hands.NotUndone(quorum.message());
-    co_return false;
-  }
+  if (!quorum.ok()) co_return hands.NotUndone(quorum.message());
   std::vector<v1::CibEntryFact> ours = cib->Ours();
   for (v1::CibEntryFact entry : ours) {
     entry.clear_ends_at();  // whatever its end is meanwhile
@@ -217,10 +210,7 @@ Task<bool> UndoCib(Hands& hands) {
     if (!xpath.empty()) co_await hands.cib.Delete(xpath);
   }
   cib = co_await hands.cib.Read();
-  if (!cib.ok()) {
-    hands.NotUndone(cib.status().message());
-    co_return false;
-  }
+  if (!cib.ok()) co_return hands.NotUndone(cib.status().message());
   co_return TellAndForget(hands, ours, *cib);
 }
 
