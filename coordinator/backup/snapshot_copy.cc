@@ -12,6 +12,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/file.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -50,17 +51,6 @@ absl::Status SystemError(const std::string& path, const char* what) {
     default:
       return absl::UnavailableError(line);
   }
-}
-
-bool WriteAll(int fd, const char* bytes, std::size_t size) {
-  while (size > 0) {
-    const ssize_t written = write(fd, bytes, size);
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return false;
-    bytes += written;
-    size -= static_cast<std::size_t>(written);
-  }
-  return true;
 }
 
 // SQLite's words for files that are no journal, or no whole one.
@@ -184,7 +174,7 @@ absl::Status CopyFile(const std::string& from, const std::string& to) {
     if (got < 0 && errno == EINTR) continue;
     if (got < 0) return SystemError(from, "cannot be read");
     if (got == 0) break;
-    if (!WriteAll(target.get(), piece.data(), static_cast<std::size_t>(got)))
+    if (WriteAll(target.get(), absl::string_view(piece.data(), static_cast<std::size_t>(got))) != 0)
       return SystemError(to, "cannot be written");
   }
   return fsync(target.get()) == 0 ? absl::OkStatus() : SystemError(to, "cannot be synced");
