@@ -8,7 +8,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "agent/act/fault/addresses.h"
+#include "agent/addresses.h"
 #include "agent/pacemaker/cib_elements.h"
 #include "common/archive/archive_name.h"
 #include "common/configuration/configuration_set.h"

@@ -1,11 +1,5 @@
 #include "agent/inspect/inspect_host.h"
 
-#include <ifaddrs.h>
-#include <net/if.h>
-#include <netdb.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
-
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
@@ -22,6 +16,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
+#include "agent/addresses.h"
 #include "agent/guarded/credentials.h"
 #include "agent/guarded/guarded_path.h"
 #include "agent/inspect/balancer/balancer_setup.h"
@@ -154,18 +149,9 @@ std::vector<std::string> OwnNames(const std::string& node, const Resource& resou
   std::vector<std::string> names = {node};
   const std::string& worker = resource.jetty.sessions.worker_name();
   if (!worker.empty()) names.push_back(absl::StrCat("workerName=", worker));
-  ifaddrs* found = nullptr;
-  if (getifaddrs(&found) != 0) return names;
-  for (const ifaddrs* entry = found; entry != nullptr; entry = entry->ifa_next) {
-    char text[NI_MAXHOST];
-    if (entry->ifa_addr == nullptr || (entry->ifa_flags & IFF_LOOPBACK) != 0) continue;
-    const int family = entry->ifa_addr->sa_family;
-    if (family != AF_INET && family != AF_INET6) continue;
-    const socklen_t size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
-    if (getnameinfo(entry->ifa_addr, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) == 0)
-      names.emplace_back(text);
+  for (const InterfaceAddress& own : InterfaceAddresses().value_or(std::vector<InterfaceAddress>())) {
+    if (!own.is_loopback) names.push_back(own.text);
   }
-  freeifaddrs(found);
   return names;
 }
 

@@ -1,11 +1,7 @@
 #include "agent/observe/host_observer.h"
 
-#include <arpa/inet.h>
-#include <ifaddrs.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
-#include <net/if.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include <algorithm>
@@ -17,6 +13,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "absl/time/clock.h"
+#include "agent/addresses.h"
 #include "agent/observe/after_all.h"
 #include "agent/valid_text.h"
 #include "common/log.h"
@@ -27,30 +24,13 @@ namespace {
 
 constexpr std::size_t kMostAddresses = 64;
 
-// Empty: nobody else reaches the host by it.
-std::string TextOf(const ifaddrs& entry) {
-  if (entry.ifa_addr == nullptr || (entry.ifa_flags & IFF_LOOPBACK) != 0) return "";
-  char text[INET6_ADDRSTRLEN];
-  if (entry.ifa_addr->sa_family == AF_INET) {
-    const in_addr& address = reinterpret_cast<const sockaddr_in*>(entry.ifa_addr)->sin_addr;
-    const bool is_link_local = (ntohl(address.s_addr) >> 16) == 0xa9fe;  // 169.254.0.0/16
-    return is_link_local || inet_ntop(AF_INET, &address, text, sizeof text) == nullptr ? "" : text;
-  }
-  if (entry.ifa_addr->sa_family != AF_INET6) return "";
-  const in6_addr& address = reinterpret_cast<const sockaddr_in6*>(entry.ifa_addr)->sin6_addr;
-  const bool is_link_local = IN6_IS_ADDR_LINKLOCAL(&address);
-  return is_link_local || inet_ntop(AF_INET6, &address, text, sizeof text) == nullptr ? "" : text;
-}
-
-std::set<std::string> OwnAddresses() {
+// Those by which others reach the host.
+std::set<std::string> ReachedAddresses() {
   std::set<std::string> addresses;
-  ifaddrs* found = nullptr;
-  if (getifaddrs(&found) != 0) return addresses;
-  for (const ifaddrs* entry = found; entry != nullptr; entry = entry->ifa_next) {
-    std::string text = TextOf(*entry);
-    if (!text.empty() && addresses.size() < kMostAddresses) addresses.insert(std::move(text));
+  for (const InterfaceAddress& own : InterfaceAddresses().value_or(std::vector<InterfaceAddress>())) {
+    const bool is_link_local = absl::StartsWith(own.text, "169.254.") || absl::StrContains(own.text, '%');
+    if (!own.is_loopback && !is_link_local && addresses.size() < kMostAddresses) addresses.insert(own.text);
   }
-  freeifaddrs(found);
   return addresses;
 }
 
@@ -121,7 +101,7 @@ int AddressObserver::OnNews(sd_event_source*, int fd, uint32_t, void* observer) 
 }
 
 void AddressObserver::Read() {
-  const std::set<std::string> now = OwnAddresses();
+  const std::set<std::string> now = ReachedAddresses();
   const auto& known = fact_.addresses();
   const bool is_first = !fact_.has_observed_at();
   if (!is_first && std::equal(known.begin(), known.end(), now.begin(), now.end())) return;

@@ -1,7 +1,9 @@
-#include "agent/act/fault/addresses.h"
+#include "agent/addresses.h"
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
 #include <netinet/in.h>
 
 #include <cerrno>
@@ -49,21 +51,29 @@ bool IsOneHost(const std::string& canonical) {
          !IN6_IS_ADDR_UNSPECIFIED(&v6) && !IN6_IS_ADDR_MULTICAST(&v6);
 }
 
-absl::StatusOr<std::set<std::string>> OwnAddresses() {
+absl::StatusOr<std::vector<InterfaceAddress>> InterfaceAddresses() {
   ifaddrs* interfaces = nullptr;
   if (getifaddrs(&interfaces) != 0) {
     return absl::UnavailableError(absl::StrCat("cannot read this host's addresses: ", std::strerror(errno)));
   }
-  std::set<std::string> own;
+  std::vector<InterfaceAddress> found;
   for (const ifaddrs* interface = interfaces; interface != nullptr; interface = interface->ifa_next) {
-    if (interface->ifa_addr == nullptr) continue;
-    if (interface->ifa_addr->sa_family == AF_INET) {
-      own.insert(Text(reinterpret_cast<const sockaddr_in*>(interface->ifa_addr)->sin_addr));
-    } else if (interface->ifa_addr->sa_family == AF_INET6) {
-      own.insert(Text(reinterpret_cast<const sockaddr_in6*>(interface->ifa_addr)->sin6_addr));
-    }
+    const sockaddr* const address = interface->ifa_addr;
+    if (address == nullptr || (address->sa_family != AF_INET && address->sa_family != AF_INET6)) continue;
+    const socklen_t size = address->sa_family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    char text[NI_MAXHOST];
+    if (getnameinfo(address, size, text, sizeof text, nullptr, 0, NI_NUMERICHOST) != 0) continue;
+    found.push_back({text, (interface->ifa_flags & IFF_LOOPBACK) != 0});
   }
   freeifaddrs(interfaces);
+  return found;
+}
+
+absl::StatusOr<std::set<std::string>> OwnAddresses() {
+  const absl::StatusOr<std::vector<InterfaceAddress>> found = InterfaceAddresses();
+  if (!found.ok()) return found.status();
+  std::set<std::string> own;
+  for (const InterfaceAddress& one : *found) own.insert(CanonicalAddress(one.text.substr(0, one.text.find('%'))));
   return own;
 }
 

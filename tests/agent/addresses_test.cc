@@ -1,4 +1,4 @@
-#include "agent/act/fault/addresses.h"
+#include "agent/addresses.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,9 +1,10 @@
 // Addresses of hosts, in one way of writing, so that the same one is found to be the same.
-#ifndef JETTYFLEET_AGENT_ACT_FAULT_ADDRESSES_H_
-#define JETTYFLEET_AGENT_ACT_FAULT_ADDRESSES_H_
+#ifndef JETTYFLEET_AGENT_ADDRESSES_H_
+#define JETTYFLEET_AGENT_ADDRESSES_H_
 
 #include <set>
 #include <string>
+#include <vector>
 
 #include "absl/status/statusor.h"
 
@@ -17,9 +18,16 @@ std::string CanonicalAddress(const std::string& text);
 // of CanonicalAddress.
 bool IsOneHost(const std::string& canonical);
 
-// All of this host's interfaces'. Unavailable: the kernel did not say.
+struct InterfaceAddress {
+  std::string text;  // a link-local one of IPv6 with its zone: "fe80::1%eth0"
+  bool is_loopback = false;
+};
+
+// Of all this host's interfaces. Unavailable: the kernel did not say.
+absl::StatusOr<std::vector<InterfaceAddress>> InterfaceAddresses();
+// The same as CanonicalAddress has them.
 absl::StatusOr<std::set<std::string>> OwnAddresses();
 
 }  // namespace jettyfleet
 
-#endif  // JETTYFLEET_AGENT_ACT_FAULT_ADDRESSES_H_
+#endif  // JETTYFLEET_AGENT_ADDRESSES_H_
