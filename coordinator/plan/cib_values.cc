@@ -13,14 +13,14 @@ int64_t IntervalMilliseconds(const std::string& text) {
   static constexpr struct {
     absl::string_view unit;
     int64_t milliseconds;
-  } kUnits[] = {{"ms", 1},       {"msec", 1},     {"s", 1000},      {"sec", 1000}, {"m", 60'000},
-                {"min", 60'000}, {"h", 3600'000}, {"hr", 3600'000}, {"", 1000}};
+  } kUnits[] = {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3600'000}};
   const std::size_t digits = text.find_first_not_of("0123456789");
   int64_t number = 0;
   if (!absl::SimpleAtoi(text.substr(0, digits), &number) || number > 1'000'000'000) return -1;
-  const std::string unit = digits == std::string::npos ? "" : text.substr(digits);
+  const std::size_t letters = text.find_first_not_of("0123456789.");
+  if (letters == std::string::npos) return number * 1000;
   for (const auto& known : kUnits) {
-    if (unit == known.unit) return number * known.milliseconds;
+    if (absl::StartsWithIgnoreCase(text.substr(letters), known.unit)) return number * known.milliseconds;
   }
   return -1;
 }

@@ -13,6 +13,7 @@ namespace jettyfleet {
 using MetaAttributes = google::protobuf::RepeatedPtrField<v1::MetaAttribute>;
 
 // "30s", "1min", "500ms", "30" (seconds) as Pacemaker writes intervals, in milliseconds; -1 when it is none of these.
+// Pacemaker 2.1.5 drops a fraction, and reads only the first letters of the unit (seen: "8.5s" is 8 s, "1m30s" 60 s).
 int64_t IntervalMilliseconds(const std::string& text);
 
 // "30s" or "1500ms": the way to write them that every Pacemaker reads.

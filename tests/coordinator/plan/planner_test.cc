@@ -604,6 +604,9 @@ TEST(CibValues, IntervalsAsPacemakerWritesThem) {
   EXPECT_EQ(IntervalMilliseconds("500ms"), 500);
   EXPECT_EQ(IntervalMilliseconds("1min"), 60'000);
   EXPECT_EQ(IntervalMilliseconds("2h"), 7'200'000);
+  EXPECT_EQ(IntervalMilliseconds("8.5s"), 8'000);
+  EXPECT_EQ(IntervalMilliseconds("1m30s"), 60'000);
+  EXPECT_EQ(IntervalMilliseconds("10S"), 10'000);
   for (const char* const bad : {"", "s", "-1s", "1 s", "PT30S", "99999999999999999999s", "2000000000"}) {
     EXPECT_EQ(IntervalMilliseconds(bad), -1) << bad;
   }
