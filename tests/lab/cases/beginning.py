@@ -38,6 +38,10 @@ def bring_there(lab, bare):
             pcs(lab, "resource", "delete", clone or primitive)
             idle(lab)
         elif not there and not bare:
-            applied = lab.jettyfleet("apply", "-f", f"/root/cluster{'' if number == 1 else f'-{number}'}.yaml", "--why",
-                                     "lab test", *(("--timeout", "10m") if lab.settings.machines else ()))
+            apply = ("apply", "-f", f"/root/cluster{'' if number == 1 else f'-{number}'}.yaml", "--why", "lab test",
+                     *(("--timeout", "10m") if lab.settings.machines else ()))
+            applied = lab.jettyfleet(*apply)
+            # Two emulated Jettys that start at once may need longer than an apply waits for them.
+            if len(lab.settings.machines) > 1 and "not ready" in applied.err:
+                applied = lab.jettyfleet(*apply)
             check(applied.code == 0, f"the cluster could not be set up for the test: {applied}")
