@@ -1,4 +1,4 @@
-// What a coordinator of version 0.1 has stored is there for this one, whole.
+// What an earlier coordinator has stored is there for this one, whole.
 #include <gmock/gmock.h>
 #include <grpcpp/create_channel.h>
 #include <gtest/gtest.h>
@@ -32,7 +32,20 @@ class EarlierVersionTest : public testing::Test {
     EXPECT_TRUE(WriteNewFile(settings_.pki + "/ca.pem", own.ca_pem, 0600).ok());
     EXPECT_TRUE(WriteNewFile(settings_.pki + "/cert.pem", own.certificate_pem, 0600).ok());
     EXPECT_TRUE(WriteNewFile(settings_.pki + "/key.pem", own.key_pem, 0600).ok());
-    EXPECT_TRUE(WriteNewFile(settings_.state + "/journal.db", Fixture("version-0.1", "journal.db"), 0600).ok());
+  }
+
+  void PutJournal(const std::string& content) {
+    EXPECT_TRUE(WriteNewFile(settings_.state + "/journal.db", content, 0600).ok());
+  }
+
+  // Starts on that journal. No agent connects, so that what is taken up goes on waiting.
+  std::string TakenUpFrom(const char* journal) {
+    PutJournal(Fixture("killed-half-way", journal));
+    Start();
+    grpc::ClientContext context;
+    v1::GetStatusResponse status;
+    const bool answered = stub_ != nullptr && stub_->GetStatus(&context, {}, &status).ok();
+    return answered && status.clusters_size() == 1 ? status.clusters(0).running_operation() : "no status";
   }
 
   void Start() {
@@ -54,6 +67,7 @@ class EarlierVersionTest : public testing::Test {
 };
 
 TEST_F(EarlierVersionTest, TheJournalOpensWholeAndItsEpochGoesOn) {
+  PutJournal(Fixture("version-0.1", "journal.db"));
   for (uint64_t start = 1; start <= 2; ++start) {
     SCOPED_TRACE(start);
     Start();
@@ -85,6 +99,14 @@ TEST_F(EarlierVersionTest, TheJournalOpensWholeAndItsEpochGoesOn) {
     EXPECT_TRUE(stream->Finish().ok());
     EXPECT_GE(events, 102);
   }
+}
+
+TEST_F(EarlierVersionTest, AnApplyThatWasKilledHalfWayIsTakenUp) {
+  EXPECT_EQ(TakenUpFrom("apply.db"), "a-20261226-062445-dcd2");
+}
+
+TEST_F(EarlierVersionTest, ADrillThatWasKilledHalfWayIsTakenUp) {
+  EXPECT_EQ(TakenUpFrom("drill.db"), "d-20261226-062545-d853");
 }
 
 }  // namespace
