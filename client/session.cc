@@ -45,6 +45,12 @@ bool IsAboutTheConnection(const std::string& lower_what) {
   return lower_what.empty();
 }
 
+// The words are not gRPC's: the coordinator has answered, and --timeout does not change how long it waits.
+bool HasStoppedWaiting(const grpc::Status& status) {
+  const std::string lower = absl::AsciiStrToLower(status.error_message());
+  return status.error_code() == grpc::DEADLINE_EXCEEDED && !lower.empty() && !absl::StrContains(lower, "deadline");
+}
+
 std::string Explain(const grpc::Status& status, const Settings& settings) {
   const std::string& what = status.error_message();
   const std::string lower = absl::AsciiStrToLower(what);
@@ -60,6 +66,9 @@ std::string Explain(const grpc::Status& status, const Settings& settings) {
                           settings.insecure ? "it runs without TLS too (--insecure)"
                                             : absl::StrCat(settings.certs, " belongs to its fleet (--certs)"));
     case grpc::DEADLINE_EXCEEDED:
+      if (HasStoppedWaiting(status)) {
+        return absl::StrCat(what, "; the coordinator has stopped waiting, and the same command makes it wait again");
+      }
       return absl::StrCat("no answer in time: ", settings.coordinator, ": ", what,
                           "; try again, with a longer --timeout");
     case grpc::UNIMPLEMENTED:
@@ -83,6 +92,7 @@ absl::StatusOr<std::shared_ptr<grpc::ChannelCredentials>> PlainCredentials(const
 }
 
 bool MayHaveBeenDone(const grpc::Status& status) {
+  if (HasStoppedWaiting(status)) return false;
   return status.error_code() == grpc::UNAVAILABLE || status.error_code() == grpc::DEADLINE_EXCEEDED ||
          status.error_code() == grpc::CANCELLED || status.error_code() == grpc::UNKNOWN;
 }

@@ -205,6 +205,15 @@ TEST_F(CliTest, EveryStatusOfTheCoordinatorHasItsExitCode) {
   }
 }
 
+TEST_F(CliTest, ALongerTimeoutIsAdvisedOnlyWhereItHelps) {
+  const std::string file = Write("good.yaml", kGoodYaml);
+  service().status = grpc::Status(grpc::DEADLINE_EXCEEDED, "not ready: 2 of 3 instances of web started");
+  EXPECT_THAT(Ask({"apply", "-f", file}).err,
+              AllOf(HasSubstr("the coordinator has stopped waiting"), testing::Not(HasSubstr("--timeout"))));
+  service().status = grpc::Status(grpc::DEADLINE_EXCEEDED, "Deadline Exceeded");
+  EXPECT_THAT(Ask({"apply", "-f", file}).err, HasSubstr("with a longer --timeout"));
+}
+
 TEST_F(CliTest, ADrillMayWaitForWhatIsRunning) {
   service().busy_looks = 1;
   const Outcome refused = Ask({"drill", "start", "--scenario", "evict", "--detach"});
