@@ -35,8 +35,8 @@ class RolloutDesk : public Desk {
   // As OperationDesk::Start. The archive cannot be removed from before this answers until the operation has ended.
   void Start(v1::DrillSpec spec, const std::string& request_id, v1::StartRolloutResponse* response, Done done);
 
-  // Begins the rollout that goes on with one that paused at a failure. FAILED_PRECONDITION, in one line: it did not pause,
-  // went on before, or something changes the cluster now.
+  // Begins the rollout that goes on with one that paused at a failure. FAILED_PRECONDITION, in one line: it did not
+  // pause, went on before, or something changes the cluster now.
   absl::Status GoOn(const v1::ResumeOperationRequest& request, const std::string& who, std::string* operation_id);
 
   // Begins the rollout that takes another one back, with all that it went on with, under `*operation_id` where that is
