@@ -47,7 +47,7 @@ v1::ActionResult StageConfiguration(const v1::StageArchive& act, Fetcher& fetche
 // What systemd says of one unit, right now.
 
 // ActiveState of `unit` (without ".service"), such as "active" or "inactive". Blocks for as long as systemd takes to
-// answer, three seconds at most. Fails as SystemBus does; NotFound: there is no such unit. `open` connects to the bus.
+// answer, two seconds at most. Unavailable: it did not. NotFound: systemd has no such unit. `open` connects to the bus.
 absl::StatusOr<std::string> ReadUnitState(const std::string& unit,
                                           const std::function<int(sd_bus**)>& open = sd_bus_open_system);
 

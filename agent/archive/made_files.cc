@@ -1,7 +1,9 @@
 #include <algorithm>
 #include <cstddef>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <memory>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -12,7 +14,6 @@
 #include "agent/archive/archive_acts.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_facts.h"
-#include "agent/inspect/unit/unit_reader.h"
 #include "common/file.h"
 #include "common/run_command.h"
 #include "common/text.h"
@@ -29,6 +30,22 @@ std::string LettersAndDigits(std::string name) {
 }
 
 constexpr absl::Duration kLongestAnswer = absl::Seconds(1);
+
+struct CloseBus {
+  void operator()(sd_bus* bus) const { sd_bus_flush_close_unref(bus); }
+};
+struct FreeText {
+  void operator()(char* text) const { std::free(text); }
+};
+
+absl::StatusOr<std::string> Property(sd_bus* bus, const char* path, const char* name) {
+  char* text = nullptr;
+  const int got = sd_bus_get_property_string(bus, "org.freedesktop.systemd1", path, "org.freedesktop.systemd1.Unit",
+                                             name, nullptr, &text);
+  const std::unique_ptr<char, FreeText> owned(text);
+  if (got < 0) return absl::UnavailableError(absl::StrCat("systemd does not answer: ", std::strerror(-got)));
+  return std::string(text);
+}
 
 }  // namespace
 
@@ -63,14 +80,21 @@ absl::Status RemoveMadeFiles(const UnitState& unit, const std::string& archive) 
 }
 
 absl::StatusOr<std::string> ReadUnitState(const std::string& unit, const std::function<int(sd_bus**)>& open) {
-  int connected = 0;
-  SystemBus bus([&](sd_bus** opened) { return connected = open(opened); }, kLongestAnswer);
+  sd_bus* opened = nullptr;
+  const int connected = open(&opened);
+  const std::unique_ptr<sd_bus, CloseBus> bus(opened);
   if (connected < 0) return absl::UnavailableError(absl::StrCat("cannot ask systemd: ", std::strerror(-connected)));
-  const std::string service = absl::StrCat(unit, ".service");
-  const absl::StatusOr<std::string> loaded = bus.UnitProperty(service, "LoadState");
+  sd_bus_set_method_call_timeout(bus.get(), static_cast<uint64_t>(absl::ToInt64Microseconds(kLongestAnswer)));
+  char* made = nullptr;
+  const int encoded =
+      sd_bus_path_encode("/org/freedesktop/systemd1/unit", absl::StrCat(unit, ".service").c_str(), &made);
+  const std::unique_ptr<char, FreeText> path(made);
+  if (encoded < 0) return absl::UnavailableError(absl::StrCat("cannot ask systemd: ", std::strerror(-encoded)));
+  // Asking for a unit by its path makes systemd load it.
+  const absl::StatusOr<std::string> loaded = Property(bus.get(), path.get(), "LoadState");
   if (!loaded.ok()) return loaded.status();
-  if (*loaded == "not-found") return absl::NotFoundError(absl::StrCat("systemd has no unit ", service));
-  return bus.UnitProperty(service, "ActiveState");
+  if (*loaded == "not-found") return absl::NotFoundError(absl::StrCat("systemd has no unit ", unit, ".service"));
+  return Property(bus.get(), path.get(), "ActiveState");
 }
 
 }  // namespace jettyfleet
