@@ -10,11 +10,11 @@ from lab_hosts import Lab
 from site_model import Site
 
 # One line for each thing. What Jetty itself writes is no matter, nor are earlier archives, which jettyfleet keeps
-# as its manual says, nor the units by which the site's own people go on meanwhile.
+# as its manual says.
 OF_HOST = r"""
 systemctl list-timers --all --no-legend --plain | awk 'NF {print "timer " $(NF - 1)}'
 find /run/systemd/transient /run/systemd/system /run/systemd/system.control /etc/systemd/system -type f \
-    ! -name 50-pacemaker.conf ! -name mirror.service ! -name 'somebody-*.service' \
+    ! -name 50-pacemaker.conf ! -name mirror.service \
     -exec md5sum {} + 2>/dev/null | awk '{print "unit file " $2 " " $1}'
 nft -s list ruleset | sed 's/^/nft /'
 tc qdisc show | grep -v noqueue | sed 's/^/tc /'

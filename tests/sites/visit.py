@@ -13,7 +13,7 @@ from typing import Any
 import facts
 import making
 from administrator import Administrator, left_out
-from answers import last_words, true_cause
+from answers import Answer, last_words, true_cause
 from lab_hosts import Follower, Lab
 from making import FIRST
 from operations import Operation
@@ -111,6 +111,14 @@ def _goes_on(lab: Lab, one: Meanwhile, unit: str) -> Iterator[None]:
         lab.run(one.host, "systemctl", "stop", unit)
 
 
+def _beside_others(lab: Lab, site: Site, operation: Operation, person: Administrator) -> Answer:
+    """The others work only meanwhile, so that the judge never finds their units on a host."""
+    with contextlib.ExitStack() as others:
+        for number, one in enumerate(site.meanwhile):
+            others.enter_context(_goes_on(lab, one, f"somebody-{number}"))
+        return person.carries_out(operation)
+
+
 def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator, clients: Clients) -> Verdict:
     if person.prepares(operation).code != PASSED:
         return Verdict("wrong-refused", last_words(person.transcript[-1]))
@@ -119,16 +127,13 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
     before, processes, restarted = facts.read(lab, site), facts.processes(lab, site), ""
     serving = [node for node, release in making.releases(lab, site).items() if release == FIRST]
     clients.harmed()
-    with contextlib.ExitStack() as others:
-        for number, one in enumerate(site.meanwhile):
-            others.enter_context(_goes_on(lab, one, f"somebody-{number}"))
-        answer = person.carries_out(operation)
-        if answer.code not in (PASSED, FAILED, None):
-            now = facts.processes(lab, site)
-            restarted = ", ".join(node for node in now if now[node] != processes[node])
-            if not restarted and person.follows_advice(answer):
-                before = facts.read(lab, site)
-                answer = person.carries_out(operation)
+    answer = _beside_others(lab, site, operation, person)
+    if answer.code not in (PASSED, FAILED, None):
+        now = facts.processes(lab, site)
+        restarted = ", ".join(node for node in now if now[node] != processes[node])
+        if not restarted and person.follows_advice(answer):
+            before = facts.read(lab, site)
+            answer = _beside_others(lab, site, operation, person)
     passed = answer.code == PASSED
     left = _comes_back(lab, site, before, serving, operation.release if passed and operation.release else FIRST)
     harm = clients.harmed()
