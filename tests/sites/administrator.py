@@ -5,10 +5,10 @@ import shlex
 import subprocess
 
 import archives
+import making
 import packages
-from answers import Answer, advised
+from answers import Answer, advised, true_causes, untrue
 from lab_hosts import Lab
-from making import AUTHORITY
 from operations import DONE, TASK, Operation
 from rules import PASSED
 from site_model import Site
@@ -20,7 +20,8 @@ FIRMWARE = f"""#!/bin/sh
 [ "$1" = plan ] && {{ echo "would write the firmware"; exit 0; }}
 date > {DONE}
 """
-BRIEF = ["--baseline", "1s", "--why", "a site by chance"]
+OLD_FLAGS = "--exec\n-XX:+UseConcMarkSweepGC\n-XX:MaxPermSize=128m\n"
+WHY = ["--why", "a site by chance"]
 
 
 class Administrator:
@@ -29,6 +30,7 @@ class Administrator:
     def __init__(self, lab: Lab, site: Site) -> None:
         self._lab, self._site = lab, site
         self.transcript: list[Answer] = []
+        self._advice: set[str] = set()
 
     def types(self, *argv: str, host: str = "ops-01", limit: int = LIMIT_S) -> Answer:
         try:
@@ -47,7 +49,7 @@ class Administrator:
         planned = self.types("jettyfleet", "plan", "-f", DESCRIPTION)
         if planned.code not in (0, 1):
             return planned
-        return self.types("jettyfleet", "apply", "-f", DESCRIPTION, "--why", "a site by chance", limit=240)
+        return self.types("jettyfleet", "apply", "-f", DESCRIPTION, *WHY, limit=240)
 
     def prepares(self, operation: Operation) -> Answer:
         if operation.task == "os-update":
@@ -58,44 +60,53 @@ class Administrator:
                 self._lab.must(node, "sh", "-c", f"chmod 755 {TASK}; rm -f {DONE}")
         if not operation.release:
             return Answer("", PASSED, "")
-        makes = {"broken-release": archives.does_not_deploy, "failing-release": archives.answers_errors}
-        war = makes.get(operation.name, archives.release)(self._site.application, operation.release)
-        self._lab.put("ops-01", "/root/counter.war", war)
-        return self.types(
-            "jettyfleet",
-            "archive",
-            "push",
-            "/root/counter.war",
-            "--name",
-            "counter",
-            "--version",
-            operation.release,
-            "--why",
-            "a site by chance",
-        )
+        if self._site.pushed == "flags":
+            self._lab.must("ops-01", "mkdir", "-p", "/root/jetty-base/start.d")
+            self._lab.write("ops-01", "/root/jetty-base/start.d/jvm.ini", OLD_FLAGS)
+            return self._pushes("/root/jetty-base", "jetty-base", operation.release)
+        makes = {
+            "zip": archives.zip_around,
+            "broken-release": archives.does_not_deploy,
+            "failing-release": archives.answers_errors,
+        }.get(self._site.pushed or operation.name, archives.release)
+        self._lab.put("ops-01", "/root/counter.war", makes(self._site.application, operation.release))
+        return self._pushes("/root/counter.war", "counter", operation.release)
+
+    def _pushes(self, path: str, name: str, version: str) -> Answer:
+        return self.types("jettyfleet", "archive", "push", path, "--name", name, "--version", version, *WHY)
+
+    def is_misinformed(self) -> str:
+        """Asks the site's questions. Empty: every answer is true."""
+        wrong = [untrue(one, self.types("jettyfleet", *one.argv)) for one in self._site.questions]
+        return "; ".join(filter(None, wrong))
 
     def carries_out(self, operation: Operation) -> Answer:
-        return self.types("jettyfleet", *operation.argv, *BRIEF)
+        name = "jetty-base:" if self._site.pushed == "flags" else "counter:"
+        argv = [word.replace("counter:", name) for word in operation.argv]
+        return self.types("jettyfleet", *argv, *self._site.options, "--baseline", "1s", *WHY)
 
-    def follows_advice(self, refused: Answer) -> bool:
+    def remedies(self, refused: Answer) -> bool:
+        """Types what a refusal advises; if it advises no command, does what its words say, where they are true. False:
+        there is nothing to do about it."""
+        if self._follows_advice(refused):
+            return True
+        remedies = [one for cause, _ in true_causes(self._site.true_causes, refused) for one in cause.remedy]
+        for one in remedies:
+            self.types("sh", "-c", one.commands, host=one.host)
+        return bool(remedies)
+
+    def _follows_advice(self, refused: Answer) -> bool:
         """Types the commands that a refusal names, and those that these name in turn, each where it belongs. False:
-        none can be typed as it stands."""
-        waiting, typed = advised(refused.text), set()  # type: list[str], set[str]
-        while waiting and len(typed) < MOST_ADVICE:
+        none can be typed as it stands, or all have been."""
+        waiting, typed_before = advised(refused.text), len(self._advice)
+        while waiting and len(self._advice) < MOST_ADVICE:
             command = waiting.pop(0)
-            if command in typed:
+            if command in self._advice:
                 continue
-            typed.add(command)
+            self._advice.add(command)
             host = "ops-01" if command.startswith("jettyfleet") else self._site.nodes[0]
             waiting += advised(self.types(*shlex.split(command), host=host, limit=240).text)
-        return bool(typed)
-
-
-def left_out(lab: Lab, site: Site, operation: Operation) -> list[str]:
-    """Nodes on which the task was not done."""
-    if operation.task == "os-update":
-        return packages.behind(lab, site)
-    return [node for node in site.nodes if operation.task and lab.run(node, "test", "-e", DONE).code != 0]
+        return len(self._advice) > typed_before
 
 
 def description(lab: Lab, site: Site) -> str:
@@ -129,6 +140,6 @@ def description(lab: Lab, site: Site) -> str:
         f"  url: {site.url}",
         "  requests_per_second: 20",
         "  virtual_users: 10",
-        *([f"  authorities: {AUTHORITY}"] if site.authority else []),
+        *([f"  authorities: {making.AUTHORITY}"] if site.authority else []),
     ]
     return "\n".join(lines) + "\n"

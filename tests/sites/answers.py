@@ -5,6 +5,8 @@ import dataclasses
 import re
 from typing import Optional, Sequence
 
+from site_model import Cause, Question
+
 
 @dataclasses.dataclass
 class Answer:
@@ -18,17 +20,22 @@ class Answer:
 
 
 def advised(text: str) -> list[str]:
-    found = re.findall(r"(?:'|run: )((?:pcs|jettyfleet|crm_\w+) [^'\n;]+)", text)
+    found = re.findall(r"(?:'|run: )((?:pcs|jettyfleet|crm_\w+) [^'\n;]+)", text.replace("--why TEXT", "--why advised"))
     return [command for command in found if not re.search(r"\b[A-Z]{2,}\b|\.\.\.|<|…|--help|watch|show", command)]
 
 
-def true_cause(causes: Sequence[str], answer: Answer) -> str:
-    """The words in an answer that name something which this site does have, as its traits say."""
-    for cause in causes:
-        found = re.search(cause, answer.text)
-        if found:
-            return " ".join(found[0].split())
-    return ""
+def true_causes(causes: Sequence[Cause], answer: Answer) -> list[tuple[Cause, str]]:
+    """What an answer names that this site does have, as its traits say; each with the line that names it."""
+    named = [(cause, re.search(f".*({cause.pattern}).*", answer.text)) for cause in causes]
+    return [(cause, " ".join(line[0].split())) for cause, line in named if line]
+
+
+def untrue(question: Question, answer: Answer) -> str:
+    """Empty if the answer is true of the site."""
+    found = re.search(question.pattern, answer.text)
+    if bool(found) == question.is_true:
+        return ""
+    return f"{answer.typed} says '{found[0]}'" if found else f"{answer.typed} does not say '{question.pattern}'"
 
 
 def last_words(answer: Answer) -> str:

@@ -47,6 +47,10 @@ def answers_errors(application: Application, version: str) -> bytes:
     )
 
 
+def zip_around(application: Application, version: str) -> bytes:
+    return _zip({"portal/counter.war": release(application, version)}, application, version)
+
+
 def _files(archive: bytes) -> dict[str, bytes]:
     with zipfile.ZipFile(io.BytesIO(archive)) as opened:
         return {name: opened.read(name) for name in opened.namelist()}

@@ -1,6 +1,7 @@
 """What the cluster's own tools print, as lines that can be compared."""
 from __future__ import annotations
 
+import collections
 import re
 from typing import Iterator
 from xml.etree import ElementTree
@@ -24,4 +25,10 @@ def configured(element: ElementTree.Element) -> Iterator[str]:
 def states(monitor: str) -> list[str]:
     nodes = re.finditer(r'<node name="(\S+)" id="\d+" (online="\w+" standby="\w+" \S+ maintenance="\w+")', monitor)
     failures = re.finditer(r'<failure op_key="([^"]+)"', monitor)
-    return [f"node {one[1]} is {one[2]}" for one in nodes] + [f"failed: {one[1]}" for one in failures]
+    # The history of operations names resources too, without a role.
+    started = collections.Counter(re.findall(r'<resource id="([^":]+)[^>]* role="Started"', monitor))
+    return [
+        *(f"node {one[1]} is {one[2]}" for one in nodes),
+        *(f"failed: {one[1]}" for one in failures),
+        *(f"{resource} is started {count} times" for resource, count in started.items()),
+    ]

@@ -80,3 +80,7 @@ def processes(lab: Lab, site: Site) -> dict[str, str]:
         )
 
     return {node: look(node) for node in site.runs_on}
+
+
+def boots(lab: Lab, site: Site) -> dict[str, str]:
+    return {node: lab.run(node, "cat", "/proc/sys/kernel/random/boot_id").out for node in site.nodes}

@@ -152,6 +152,18 @@ def wait_until_served(lab: Lab, site: Site, version: str, seconds: float) -> boo
 
 
 def up(lab: Lab) -> list[str]:
+    return [f"{row[0]}/{row[1]}" for row in _servers(lab) if row[17] == "UP"]
+
+
+def wait_for_haproxy(lab: Lab) -> None:
+    """Until it has made up its mind: no server is half up or half down, and none is in its slow start."""
+    throttle = 29
+    lab.wait_until(
+        "HAProxy to rest", lambda: not any("/" in row[17] or row[throttle] for row in _servers(lab)), seconds=60
+    )
+
+
+def _servers(lab: Lab) -> list[list[str]]:
     stat = lab.run("lb-01", "sh", "-c", "echo 'show stat' | socat - /run/haproxy/admin.sock").out
-    rows = [line.split(",") for line in stat.splitlines() if line.count(",") > 17]
-    return [f"{row[0]}/{row[1]}" for row in rows if row[17] == "UP" and row[1] != "BACKEND"]
+    rows = [line.split(",") for line in stat.splitlines() if line.count(",") > 29 and line[0] != "#"]
+    return [row for row in rows if row[1] not in ("FRONTEND", "BACKEND")]

@@ -4,6 +4,7 @@ from __future__ import annotations
 import dataclasses
 
 SECOND = "2.0"
+RELEASES = ("rollout", "broken-release", "failing-release")
 # A task of the site's own, which leaves a trace on each node where it was carried out.
 TASK, DONE = "/etc/jettyfleet/tasks.d/firmware", "/var/tmp/firmware-written"
 
@@ -15,6 +16,11 @@ class Operation:
     release: str = ""  # pushed before, under this version
     good: bool = True  # a release that is not must not pass
     task: str = ""
+
+    @property
+    def node(self) -> str:
+        """The only one that it is about; empty: it is about all."""
+        return self.argv[-1] if "--node" in self.argv else ""
 
 
 OPERATIONS = {

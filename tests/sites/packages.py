@@ -3,10 +3,9 @@ from __future__ import annotations
 
 from lab_hosts import Lab
 from making import each, shell
-from site_model import Site
+from site_model import PACKAGE, SERVES_PACKAGES, Site
 
-PACKAGE, OLD, NEW = "site-library", "1", "2"
-# By HTTP, since apt keeps no lists of a file: source.
+OLD, NEW = "1", "2"
 MIRROR = f"""mkdir -p /srv/mirror /root/sources; cd /srv/mirror
 make() {{ # NAME VERSION [POSTINST]
     rm -rf /run/made; mkdir -p /run/made/DEBIAN
@@ -24,8 +23,7 @@ for file in *.deb; do
     echo "SHA256: $(sha256sum $file | cut -d' ' -f1)"; PHASED; echo; done > Packages
 mv /etc/apt/sources.list* /root/sources/
 echo 'deb [trusted=yes] http://127.0.0.1:8098/ ./' > /etc/apt/sources.list
-systemctl is-active -q mirror ||
-    systemd-run -q --unit=mirror python3 -m http.server 8098 --bind 127.0.0.1 -d /srv/mirror"""
+{SERVES_PACKAGES}"""
 GONE = f"""if [ -d /srv/mirror ]; then systemctl stop mirror
     rm -rf /etc/apt/sources.list* /srv/mirror /var/lib/apt/lists/*
     mv /root/sources/* /etc/apt/; dpkg --purge --force-all {PACKAGE} site-bootloader; fi >/dev/null 2>&1 || true"""
@@ -37,6 +35,7 @@ def put(lab: Lab, site: Site) -> None:
 
 
 def behind(lab: Lab, site: Site) -> list[str]:
-    """Nodes that have the old version."""
+    """Nodes that have the old version. A phased update may pass over all of them, and not over some."""
     query = ("dpkg-query", "-W", "-f", "${Version}", PACKAGE)
-    return [node for node in site.nodes if lab.run(node, *query).out.strip() != NEW]
+    old = [node for node in site.nodes if lab.run(node, *query).out.strip() != NEW]
+    return [] if site.phased_updates and old == site.nodes else old

@@ -8,7 +8,8 @@ line for each site, and at the end `sites: N passed, N failed`. Exit code 1 when
 from __future__ import annotations
 
 import argparse
-import itertools
+import contextlib
+import fcntl
 import pathlib
 import random
 import signal
@@ -18,14 +19,16 @@ import time
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
 
+import results  # noqa: E402
 import taking_off  # noqa: E402
 import traits  # noqa: E402
 from administrator import Administrator  # noqa: E402
 from lab_hosts import Failure, Lab, LabError, Layout  # noqa: E402
 from making import make  # noqa: E402
-from operations import OPERATIONS  # noqa: E402
+from operations import OPERATIONS, Operation  # noqa: E402
 from rules import Verdict  # noqa: E402
 from site_model import Site  # noqa: E402
+from suite import journals  # noqa: E402
 from suite.labs import SuiteLab  # noqa: E402
 from suite.worker import NoLab  # noqa: E402
 from visit import visit  # noqa: E402
@@ -56,30 +59,30 @@ class Runner:
             self._own.end()
 
     def visit(self, names: list[str], operation: str) -> Verdict:
-        """One site from its making to its end. What was typed is kept if it was not right."""
+        """One site from its making to its end."""
         lab = self.lab()
         site = traits.site_with(names, lab.nodes, {node: Layout(self._name).address(node) for node in lab.nodes})
         person = Administrator(lab, site)
-        began = time.monotonic()
+        began = time.time()
         try:
-            taking_off.save(lab)
-            if make(lab, site):
-                verdict = visit(lab, site, OPERATIONS[operation], person)
-            else:
-                verdict = Verdict("unmade", "Jetty does not serve there, without jettyfleet")
-        except Failure as failure:
-            verdict = Verdict("unmade", " ".join(str(failure).split())[:400])
+            verdict = _verdict_of(lab, site, OPERATIONS[operation], person)
+            if verdict.kind != "right":
+                self._keep(verdict, began, [command(self._name, names, operation), *map(str, person.transcript)])
         finally:
             self._end_site(lab, site)
-        seconds = time.monotonic() - began
-        if verdict.kind != "right":
-            told = [" ".join([operation, *names]), f"{verdict.kind}: {verdict.why}", *map(str, person.transcript)]
-            kept = self._logs / f"{time.strftime('%H%M%S')}-{verdict.kind}.txt"
-            kept.write_text("\n".join(told), encoding="utf-8")
+        seconds = time.time() - began
         print(
             f"  sites  {verdict.kind:<14} {seconds:4.0f} s  {operation}: {' '.join(names)}  {verdict.why}", flush=True
         )
         return verdict
+
+    def _keep(self, verdict: Verdict, since: float, typed: list[str]) -> None:
+        """What was typed and answered; and the hosts' journals, unless the site was rightly refused."""
+        folder = self._logs / f"{time.strftime('%m%d-%H%M%S')}-{self._name}-{verdict.kind}"
+        folder.mkdir(exist_ok=True)
+        (folder / "typed").write_text("\n".join([f"{verdict.kind}: {verdict.why}", *typed]), encoding="utf-8")
+        if verdict.kind != "refused":
+            journals.keep(self._name, since, folder)
 
     def _end_site(self, lab: Lab, site: Site) -> None:
         try:
@@ -87,6 +90,16 @@ class Runner:
         except Failure as failure:
             print(f"  sites  it cannot be taken off: {' '.join(str(failure).split())[-300:]}", flush=True)
             self._renew()
+
+
+def _verdict_of(lab: Lab, site: Site, operation: Operation, person: Administrator) -> Verdict:
+    try:
+        taking_off.save(lab)
+        if make(lab, site):
+            return visit(lab, site, operation, person)
+        return Verdict("unmade", "Jetty does not serve there, without jettyfleet")
+    except Failure as failure:
+        return Verdict("unmade", " ".join(str(failure).split())[:400])
 
 
 def command(name: str, names: list[str], operation: str) -> str:
@@ -100,6 +113,8 @@ def main() -> int:
     parser.add_argument("--name", default="sites", help="the lab's")
     parser.add_argument("--minutes", type=float, default=60.0, help="no site begins later (default: 60)")
     parser.add_argument("--seed", type=int, default=1, help="of the first site; those after it count on (default: 1)")
+    parser.add_argument("--sites", type=int, default=10000, help="so many seeds at most")
+    parser.add_argument("--logs", type=pathlib.Path, default=LOGS, help=f"the folder for results (default: {LOGS})")
     parser.add_argument("--anew", action="store_true", help="begin with the first seed, whatever was run before")
     parser.add_argument("--once", action="store_true", help="neither repeat what is wrong, nor make it small")
     parser.add_argument("--operation", choices=sorted(OPERATIONS), help="one site alone")
@@ -119,12 +134,12 @@ def main() -> int:
 
     # As at Ctrl-C: the site is taken off.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    LOGS.mkdir(parents=True, exist_ok=True)
-    runner = Runner(options.name, LOGS)
+    options.logs.mkdir(parents=True, exist_ok=True)
+    runner = Runner(options.name, options.logs)
     try:
         if options.operation:
             return 1 if runner.visit(chosen, options.operation).is_wrong else 0
-        return draw(runner, options)
+        return draw_and_settle(runner, options)
     except KeyboardInterrupt:
         return 130
     except NoLab as why:
@@ -134,40 +149,61 @@ def main() -> int:
         runner.end()
 
 
-def settle(runner: Runner, names: list[str], operation: str, once: bool) -> tuple[Verdict, list[str]]:
-    """With the fewest traits that are still wrong in the same way. What fails by chance alone does not count."""
+def site_of(seed: int) -> tuple[list[str], str]:
+    operation = random.Random(f"operation {seed}").choice(sorted(OPERATIONS))
+    return traits.draw(seed, operation), operation
+
+
+def try_seed(runner: Runner, seed: int, file: pathlib.Path) -> Verdict:
+    names, operation = site_of(seed)
+    began = time.monotonic()
     verdict = runner.visit(names, operation)
-    if verdict.is_wrong and not once:
-        verdict = runner.visit(names, operation)
-    if not verdict.is_wrong or once:
-        return verdict, names
-    return verdict, traits.fewest(names, lambda fewer: runner.visit(fewer, operation).kind == verdict.kind)
+    results.add(file, results.Result(seed, verdict, round(time.monotonic() - began), operation, names))
+    return verdict
 
 
-def draw(runner: Runner, options: argparse.Namespace) -> int:
-    """Goes on behind the seeds of which results.txt has a line already."""
-    results = LOGS / "results.txt"
-    with open(results, "w" if options.anew else "a+", encoding="utf-8") as lines:
-        lines.seek(0)
-        done = set() if options.anew else {int(line.split()[0]) for line in lines}
-        end, passed, failed = time.monotonic() + 60 * options.minutes, 0, 0
-        for seed in itertools.count(options.seed):
+def draw(runner: Runner, options: argparse.Namespace, file: pathlib.Path) -> None:
+    """Takes the seeds that have no line yet, and that no other runner works on."""
+    end = time.monotonic() + 60 * options.minutes
+    with open(options.logs / "seeds.lock", "w", encoding="utf-8") as seeds:
+        for seed in range(options.seed, options.seed + options.sites):
             if time.monotonic() > end:
-                break
-            if seed in done:
+                return
+            try:
+                fcntl.lockf(seeds, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, seed)
+            except OSError:
                 continue
-            operation = random.Random(f"operation {seed}").choice(sorted(OPERATIONS))
-            names = traits.draw(seed, operation)
-            began = time.monotonic()
-            verdict, fewest = settle(runner, names, operation, options.once)
-            seconds = time.monotonic() - began
-            passed, failed = passed + (not verdict.is_wrong), failed + verdict.is_wrong
+            if seed not in results.read(file):
+                try_seed(runner, seed, file)
+
+
+def settle(runner: Runner, name: str, file: pathlib.Path) -> None:
+    """Repeats what was wrong. What is wrong again is made small: the fewest traits that are wrong in the same way."""
+    for seed in results.read(file):
+        while results.is_doubtful(results.read(file)[seed]):
+            verdict = try_seed(runner, seed, file)
             if verdict.is_wrong:
-                print(f"  sites  WRONG {verdict.why}\n         {command(options.name, fewest, operation)}", flush=True)
-            lines.write(f"{seed} {verdict.kind} {seconds:.0f} {operation} {','.join(names)}  {verdict.why}\n")
-            lines.flush()
-    print(f"sites: {passed} passed, {failed} failed")
-    return 1 if failed else 0
+                names, operation = site_of(seed)
+                fewest = traits.fewest(names, lambda fewer: runner.visit(fewer, operation).kind == verdict.kind)
+                print(f"  sites  WRONG {verdict.why}\n         {command(name, fewest, operation)}", flush=True)
+
+
+def draw_and_settle(runner: Runner, options: argparse.Namespace) -> int:
+    """Several runners may draw side by side. The last of them is alone, and settles what was wrong."""
+    file = options.logs / "results.txt"
+    if options.anew:
+        file.unlink(missing_ok=True)
+    with open(options.logs / "runners.lock", "w", encoding="utf-8") as runners:
+        fcntl.flock(runners, fcntl.LOCK_SH)
+        draw(runner, options, file)
+        fcntl.flock(runners, fcntl.LOCK_UN)
+        with contextlib.suppress(BlockingIOError):
+            fcntl.flock(runners, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            if not options.once:
+                settle(runner, options.name, file)
+    sites = results.read(file)
+    print(*results.summary(sites), sep="\n")
+    return 1 if any(results.counts(tries).verdict.is_wrong for tries in sites.values()) else 0
 
 
 if __name__ == "__main__":

@@ -7,6 +7,11 @@ from typing import Callable
 PORT = 8080
 JETTY_HOME = "/usr/share/jetty9"
 COOKIE = "JFSRV"
+PACKAGE = "site-library"
+# By HTTP, since apt keeps no lists of a file: source.
+SERVES_PACKAGES = """systemctl is-active -q mirror ||
+    systemd-run -q --unit=mirror python3 -m http.server 8098 --bind 127.0.0.1 -d /srv/mirror
+timeout 20 sh -c 'until curl -so /dev/null 127.0.0.1:8098; do sleep 0.2; done'"""
 
 
 @dataclasses.dataclass
@@ -106,6 +111,24 @@ class Meanwhile:
 
 
 @dataclasses.dataclass
+class Cause:
+    """A pattern of what jettyfleet may rightly name as its reason for not doing what it was asked to do, and what an
+    administrator does about it once it is named, if anything can be done."""
+
+    pattern: str
+    remedy: list[Meanwhile] = dataclasses.field(default_factory=list)
+
+
+@dataclasses.dataclass
+class Question:
+    """The administrator asks it before the operation. The answer has to match `pattern`, or must not."""
+
+    argv: list[str]
+    pattern: str
+    is_true: bool = True
+
+
+@dataclasses.dataclass
 class Site:
     nodes: list[str]
     addresses: dict[str, str]
@@ -131,10 +154,14 @@ class Site:
     headers: dict[str, str] = dataclasses.field(default_factory=dict)  # that HAProxy adds, and Jetty needs
     more_backends: list[str] = dataclasses.field(default_factory=list)  # with the same servers
     more_urls: list[str] = dataclasses.field(default_factory=list)  # other routes of its clients
-    # For the judge. Patterns of what jettyfleet may rightly name as the reason for not doing what it was asked to do …
-    true_causes: list[str] = dataclasses.field(default_factory=list)
-    # … and of lines of facts.py that others change meanwhile.
-    may_change: list[str] = dataclasses.field(default_factory=list)
+    options: list[str] = dataclasses.field(default_factory=list)  # that its people give to the operation
+    pushed: str = ""  # "zip" or "flags", in place of a broken release: what is seen to be none without a try
+    hangs: str = ""  # a node whose power somebody cuts once the operation has ended
+    # For the judge.
+    true_causes: list[Cause] = dataclasses.field(default_factory=list)
+    questions: list[Question] = dataclasses.field(default_factory=list)
+    waits_for_reboot: list[str] = dataclasses.field(default_factory=list)  # nodes
+    may_change: list[str] = dataclasses.field(default_factory=list)  # patterns of facts that others change meanwhile
     harm_of_bad_releases: bool = False  # its health page cannot tell one, so that the first clients do
 
     @property

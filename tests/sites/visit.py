@@ -3,6 +3,7 @@ clients, hosts, cluster and HAProxy, never at what jettyfleet knows."""
 from __future__ import annotations
 
 import contextlib
+import dataclasses
 import json
 import pathlib
 import re
@@ -12,18 +13,20 @@ from typing import Any
 
 import facts
 import making
-from administrator import Administrator, left_out
-from answers import Answer, last_words, true_cause
+import packages
+from administrator import Administrator
+from answers import Answer, last_words, true_causes
 from lab_hosts import Follower, Lab
 from making import FIRST
-from operations import Operation
-from rules import FAILED, PASSED, Seen, Verdict, judge
+from operations import DONE, Operation
+from rules import FAILED, PASSED, Seen, Verdict, judge, misdone
 from site_model import Meanwhile, Site
 
 CLIENT = pathlib.Path(__file__).resolve().parent.parent / "lab/client.py"
 # How long what was taken out may need to come back after the end: a rollback, a boot and a start are part of it.
 BACK_S, STILL_S = 240, 60
 QUIET_S, LONG_S = 4, 16
+MOST_REMEDIES = 4
 
 
 class Clients:
@@ -79,14 +82,14 @@ def visit(lab: Lab, site: Site, operation: Operation, person: Administrator) -> 
             if harm := clients.harmed():
                 return Verdict("unmade", f"its clients fail before anything is done: {harm}")
         answer = person.describes()
-        if answer.code != PASSED and person.follows_advice(answer):
+        if answer.code != PASSED and person.remedies(answer):
             answer = person.describes()
         if answer.code != PASSED:
-            cause = true_cause(site.true_causes, answer)
+            cause = _true_cause(site, answer)
             return Verdict("refused", cause) if cause else Verdict("wrong-apply", last_words(answer))
         if not site.made_by_hand:
             making.shell(lab, site.nodes[0], site.after_resource)
-        if not making.wait_until_served(lab, site, FIRST, 60):
+        if not making.wait_until_served(lab, site, FIRST, 60 + site.application.start_seconds):
             return Verdict("wrong-apply", f"applied, and Jetty does not serve everywhere: {making.releases(lab, site)}")
         clients = clients or Clients(lab, site)
         time.sleep(QUIET_S)
@@ -119,39 +122,72 @@ def _beside_others(lab: Lab, site: Site, operation: Operation, person: Administr
         return person.carries_out(operation)
 
 
+def _true_cause(site: Site, answer: Answer) -> str:
+    return next((line for _, line in true_causes(site.true_causes, answer)), "")
+
+
 def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator, clients: Clients) -> Verdict:
-    if person.prepares(operation).code != PASSED:
-        return Verdict("wrong-refused", last_words(person.transcript[-1]))
+    """Each try is judged by itself. After a refusal that has left nothing, its cause is remedied if it can be."""
+    prepared = person.prepares(operation)
+    if prepared.code != PASSED:
+        cause = _true_cause(site, prepared)
+        return Verdict("refused", cause) if cause else Verdict("wrong-refused", last_words(prepared))
     for one in site.before_operation:
         making.shell(lab, one.host, [one.commands])
-    before, processes, restarted = facts.read(lab, site), facts.processes(lab, site), ""
+    if site.before_operation:
+        time.sleep(QUIET_S)
+    if untrue := person.is_misinformed():
+        return Verdict("wrong-told", untrue)
+    remedied: list[str] = []
+    while True:
+        answer, seen = _one_try(lab, site, operation, person, clients)
+        verdict = judge(seen)
+        is_refused = verdict.kind in ("refused", "wrong-refused") and not seen.restarted
+        if not is_refused or len(remedied) == MOST_REMEDIES or not person.remedies(answer):
+            return dataclasses.replace(verdict, after=" | ".join(remedied))
+        remedied.append(verdict.why)
+        making.wait_until_served(lab, site, FIRST, 30 + site.application.start_seconds)
+
+
+def _one_try(
+    lab: Lab, site: Site, operation: Operation, person: Administrator, clients: Clients
+) -> tuple[Answer, Seen]:
+    making.wait_for_haproxy(lab)
+    before, processes, boots = facts.read(lab, site), facts.processes(lab, site), facts.boots(lab, site)
     serving = [node for node, release in making.releases(lab, site).items() if release == FIRST]
     clients.harmed()
     answer = _beside_others(lab, site, operation, person)
-    if answer.code not in (PASSED, FAILED, None):
-        now = facts.processes(lab, site)
-        restarted = ", ".join(node for node in now if now[node] != processes[node])
-        if not restarted and person.follows_advice(answer):
-            before = facts.read(lab, site)
-            answer = _beside_others(lab, site, operation, person)
     passed = answer.code == PASSED
+    if site.hangs and answer.code == FAILED:
+        lab.do("crash", site.hangs)
+        lab.do("boot", site.hangs)
     left = _comes_back(lab, site, before, serving, operation.release if passed and operation.release else FIRST)
+    restarted, rebooted = _changed(processes, facts.processes(lab, site)), _changed(boots, facts.boots(lab, site))
     harm = clients.harmed()
     time.sleep(QUIET_S)
-    return judge(
-        Seen(
-            answer.code,
-            last_words(answer),
-            is_good=operation.good,
-            restarted=restarted,
-            left=left,
-            harm=harm,
-            harm_after=clients.harmed(),
-            hides_harm=site.harm_of_bad_releases,
-            left_out=", ".join(left_out(lab, site, operation)) if passed else "",
-            true_cause=true_cause(site.true_causes, answer),
-        )
+    return answer, Seen(
+        answer.code,
+        last_words(answer),
+        is_good=operation.good,
+        is_no_release=bool(site.pushed),
+        restarted=", ".join(restarted),
+        left=left,
+        harm=harm,
+        harm_after=clients.harmed(),
+        hides_harm=site.harm_of_bad_releases,
+        left_out=misdone(site, operation, serving, restarted, rebooted, _without_task(lab, site, operation)),
+        true_cause=_true_cause(site, answer),
     )
+
+
+def _without_task(lab: Lab, site: Site, operation: Operation) -> list[str]:
+    if operation.task == "os-update":
+        return packages.behind(lab, site)
+    return [node for node in site.nodes if operation.task and lab.run(node, "test", "-e", DONE).code != 0]
+
+
+def _changed(before: dict[str, str], now: dict[str, str]) -> list[str]:
+    return [node for node in now if now[node] != before[node]]
 
 
 def _comes_back(lab: Lab, site: Site, before: set[str], serving: list[str], release: str) -> str:

@@ -9,8 +9,10 @@ from typing import Callable, Mapping, Optional, Sequence
 
 from site_model import Change, Site
 
-MODULES = ["files", "units", "application", "cluster", "balancer", "packages", "people"]
+MODULES = ["files", "units", "application", "cluster", "balancer", "packages", "reboots", "people"]
 FEWEST, MOST = 4, 6
+# A trait that few operations meet is drawn so many times as often for them.
+WEIGHT_OF_RARE = 2
 
 
 @dataclasses.dataclass(frozen=True)
@@ -20,14 +22,14 @@ class Trait:
     change: Change
     one_of: str  # a site has one of these at most: it is the same thing, otherwise
     not_with: Mapping[str, str]  # other traits, and a reason outside jettyfleet why no site has both
-    only_for: str  # the one operation that meets it
+    only_for: Sequence[str]  # the operations that meet it; none: all do
 
 
 _ALL: dict[str, Trait] = {}
 
 
 def trait(
-    one_of: str = "", not_with: Optional[Mapping[str, str]] = None, only_for: str = ""
+    one_of: str = "", not_with: Optional[Mapping[str, str]] = None, only_for: Sequence[str] = ()
 ) -> Callable[[Change], Change]:
     def add(change: Change) -> Change:
         name = change.__name__.replace("_", "-")
@@ -52,8 +54,12 @@ def fit(names: Sequence[str]) -> bool:
 def draw(seed: int, operation: str) -> list[str]:
     """Four to six that fit together. The same for the same seed; a new trait changes only the sites that get it."""
     wanted, drawn = random.Random(f"{seed}").randint(FEWEST, MOST), []  # type: int, list[str]
-    fitting = [name for name, one in catalogue().items() if one.only_for in ("", operation)]
-    for name in sorted(fitting, key=lambda name: random.Random(f"{seed} {name}").random()):
+    weights = {
+        name: WEIGHT_OF_RARE if one.only_for else 1
+        for name, one in catalogue().items()
+        if not one.only_for or operation in one.only_for
+    }
+    for name in sorted(weights, key=lambda name: random.Random(f"{seed} {name}").random() / weights[name]):
         if len(drawn) < wanted and fit([*drawn, name]):
             drawn.append(name)
     return drawn

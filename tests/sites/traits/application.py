@@ -5,10 +5,16 @@ from traits import trait
 HOST = "app.example.com"
 
 
-@trait()
+@trait(one_of="start")
 def starts_slowly(site: Site) -> None:
     """The application needs 20 s until it answers."""
     site.application.start_seconds = 20
+
+
+@trait(one_of="start")
+def start_takes_over_a_minute(site: Site) -> None:
+    """The application needs 65 s until it answers (rudder-packages#2706, jetty.project#1753)."""
+    site.application.start_seconds = 65
 
 
 @trait()
@@ -36,6 +42,8 @@ def only_by_https(site: Site) -> None:
 def health_page_is_the_start_page(site: Site) -> None:
     """The page that is asked makes a session each time."""
     site.health.path = "/counter/"
+    if site.application.login:
+        site.health.status = 302
 
 
 @trait(one_of="health", not_with={"only-by-https": "the other application has no such rule, and its page says nothing"})

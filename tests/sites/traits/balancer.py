@@ -1,5 +1,5 @@
 """HAProxy's file in its many forms."""
-from site_model import PORT, Meanwhile, Site
+from site_model import PORT, Cause, Meanwhile, Question, Site
 from traits import trait
 
 CERTIFICATE = "/etc/haproxy/site.pem"
@@ -133,7 +133,8 @@ def states_are_not_kept(site: Site) -> None:
 def socket_without_admin(site: Site) -> None:
     """The stats socket is for monitoring, and may change nothing (haproxyctl#6, zabbix-haproxy#43)."""
     site.balancer.globals = [line.replace("level admin", "level operator") for line in site.balancer.globals]
-    site.true_causes.append("[^\n]*level admin[^\n]*")
+    remedy = "sed -i 's/level operator/level admin/' /etc/haproxy/haproxy.cfg; systemctl reload haproxy"
+    site.true_causes.append(Cause("level admin", [Meanwhile("lb-01", remedy)]))
 
 
 @trait()
@@ -158,22 +159,39 @@ def of_another_team(site: Site) -> None:
     site.jetty.gone.append("systemctl stop -q jettyfleet-check@8079.service")
 
 
-@trait(not_with={"weights-that-differ": "one person sets weights in one place"})
+@trait(
+    not_with={
+        "weights-that-differ": "one person sets weights in one place",
+        "socket-without-admin": "nobody can set a weight by that socket",
+    }
+)
 def weight_set_by_hand(site: Site) -> None:
     """Somebody gave a server less to do, by the socket, and it has to stay so."""
     server = f"{site.balancer.name}/{site.balancer.server(site.nodes[0])}"
     site.before_operation.append(on_the_socket(f"set server {server} weight 50%"))
+    if not site.balancer.check_port:
+        site.questions.append(Question(["route", "show"], "weight 50"))
 
 
-@trait()
+@trait(
+    not_with={
+        "socket-without-admin": "nobody can set an address by that socket",
+        "reloads-of-haproxy": "a reload gives each server the address in the file again",
+        "one-reload-before": "a reload gives each server the address in the file again",
+    }
+)
 def names_changed_places(site: Site) -> None:
     """The servers' addresses come from DNS, which has given two of them each other's (haproxy#1412, #2103)."""
     names = [f"{site.balancer.name}/{site.balancer.server(node)}" for node in site.nodes[:2]]
-    site.before_operation += [
-        on_the_socket(f"set server {name} addr {site.addresses[node]} port {PORT}")
-        for name, node in zip(names, reversed(site.nodes[:2]))
-    ]
-    site.true_causes.append("[^\n]*(leads to|address)[^\n]*")
+
+    def lead_to(nodes: list[str]) -> list[Meanwhile]:
+        return [
+            on_the_socket(f"set server {name} addr {site.addresses[node]} port {PORT}")
+            for name, node in zip(names, nodes)
+        ]
+
+    site.before_operation += lead_to(site.nodes[1::-1])
+    site.true_causes.append(Cause("leads to", lead_to(site.nodes)))
 
 
 def on_the_socket(command: str) -> Meanwhile:

@@ -1,5 +1,5 @@
 """What else the cluster has: other resources, groups, constraints, defaults, votes."""
-from site_model import Meanwhile, Site
+from site_model import Cause, Meanwhile, Question, Site
 from traits import trait
 
 
@@ -105,11 +105,14 @@ def opt_in_cluster(site: Site) -> None:
         site.made_by_hand.append(
             f"pcs constraint location {site.clone} prefers " + " ".join(f"{node}=0" for node in site.runs_on)
         )
-    site.true_causes.append("[^\n]*symmetric-cluster[^\n]*")
+    site.true_causes.append(Cause("symmetric-cluster"))
 
 
 @trait(not_with={"two-nodes-and-a-vote": "one node would be left for all clients"})
 def standby_left_over(site: Site) -> None:
     """After last month's patches nobody ended a node's standby (oneuptime.com)."""
-    site.before_operation.append(Meanwhile(site.nodes[0], f"pcs node standby {site.nodes[2]} --wait=60"))
-    site.true_causes.append(f"[^\n]*{site.nodes[2]}[^\n]*standby[^\n]*|[^\n]*standby[^\n]*{site.nodes[2]}[^\n]*")
+    node = site.nodes[2]
+    site.before_operation.append(Meanwhile(site.nodes[0], f"pcs node standby {node} --wait=60"))
+    remedy = Meanwhile(site.nodes[0], f"pcs node unstandby {node}")
+    site.true_causes.append(Cause(f"{node}.*standby|standby.*{node}", [remedy]))
+    site.questions.append(Question(["status"], f"{node}.*fail", is_true=False))

@@ -1,6 +1,10 @@
 """Where Jetty's base, its work folder and its archives lie, and whose they are. Bases first: the others name it."""
-from site_model import Site
+from operations import RELEASES
+from site_model import Cause, Site
 from traits import trait
+
+# Every host of a lab sees this one folder.
+SHARE = "/var/lib/jettyfleet-power/share"
 
 
 @trait(one_of="base")
@@ -19,19 +23,19 @@ def base_behind_a_link(site: Site) -> None:
     site.jetty.gone.append("rm -rf /srv/portal-7.2")
 
 
-@trait()
+@trait(only_for=RELEASES)
 def work_folder(site: Site) -> None:
     """Jetty unpacks below `work` in its base, so that nothing tidies it away (jetty.project#3508)."""
     site.jetty.before_chown.append("mkdir work")
 
 
-@trait()
+@trait(only_for=RELEASES)
 def reproducible_builds(site: Site) -> None:
     """All entries of all releases have the same time (reproducible-builds.org; javaee-jsp-api#32)."""
     site.application.same_times = True
 
 
-@trait(one_of="archive")
+@trait(one_of="archive", only_for=RELEASES)
 def archive_is_a_link(site: Site) -> None:
     """webapps has a link to the archive, which lies in a folder of its own (jetty.project#11574)."""
     site.jetty.before_chown += [
@@ -40,7 +44,7 @@ def archive_is_a_link(site: Site) -> None:
     ]
 
 
-@trait(one_of="archive")
+@trait(one_of="archive", only_for=RELEASES)
 def current_of_the_deploy_user(site: Site) -> None:
     """Capistrano: `current` leads to the newest release, and all of it belongs to the user deploy (rafaelsteil.com)."""
     site.jetty.after_chown += [
@@ -53,10 +57,10 @@ def current_of_the_deploy_user(site: Site) -> None:
     ]
     site.jetty.gone.append("rm -rf /srv/releases")
     # Root follows no link that another user can lead elsewhere.
-    site.true_causes.append(r"[^\n]*(/srv/releases|deploy)[^\n]*")
+    site.true_causes.append(Cause("/srv/releases|deploy"))
 
 
-@trait(one_of="archive")
+@trait(one_of="archive", only_for=RELEASES)
 def archive_outside_webapps(site: Site) -> None:
     """webapps has a context's description, which names the archive elsewhere (Jetty's manual, "Deploying")."""
     site.jetty.archive = "/srv/application/counter.war"
@@ -67,19 +71,42 @@ def archive_outside_webapps(site: Site) -> None:
     site.jetty.gone.append("rm -rf /srv/application")
 
 
-@trait(one_of="owner")
+@trait(one_of="archive", only_for=RELEASES)
+def one_webapps_for_all(site: Site) -> None:
+    """All nodes mount webapps from one share (Clusters from Scratch, on active/active)."""
+    site.jetty.after_chown += [f"mkdir -p {SHARE}; flock {SHARE} cp -a webapps/. {SHARE}/", f"mount -B {SHARE} webapps"]
+    site.jetty.gone.insert(0, f"umount {site.jetty.base}/webapps || true; rm -rf {SHARE} || true")
+    site.true_causes.append(Cause("share|same directory"))
+
+
+@trait(one_of="pushed", only_for=["broken-release"])
+def zip_around_the_archive(site: Site) -> None:
+    """The build server's download is a zip that holds the archive, and somebody has renamed it."""
+    site.pushed = "zip"
+    site.true_causes.append(Cause("portal/counter.war"))
+
+
+@trait(one_of="pushed", only_for=["broken-release"])
+def flags_of_an_older_java(site: Site) -> None:
+    """A new configuration has options of Java 8, with which this Java does not start (docker-library/tomcat#307)."""
+    site.pushed = "flags"
+    site.of_resource.append(f"configuration: {{jetty-base: {site.jetty.base}}}")
+    site.true_causes.append(Cause("UseConcMarkSweepGC|MaxPermSize"))
+
+
+@trait(one_of="owner", only_for=RELEASES)
 def root_owns_webapps(site: Site) -> None:
     """Jetty may read what it runs, and not write it."""
     site.jetty.after_chown.append("chown -R root:root webapps; chmod 755 webapps; chmod 644 webapps/*")
 
 
-@trait(one_of="owner")
+@trait(one_of="owner", only_for=RELEASES)
 def deployers_group(site: Site) -> None:
     """A group may write to webapps, and new files there belong to it (setgid)."""
     site.jetty.after_chown.append("groupadd -f deployers; chgrp -R deployers webapps; chmod 2775 webapps")
 
 
-@trait()
+@trait(only_for=RELEASES)
 def other_files_beside_the_archive(site: Site) -> None:
     """People keep the releases of before beside it, under names that Jetty does not deploy."""
     site.jetty.before_chown.append(
@@ -87,7 +114,7 @@ def other_files_beside_the_archive(site: Site) -> None:
     )
 
 
-@trait()
+@trait(only_for=RELEASES)
 def large_archive(site: Site) -> None:
     """40 MB, which take a while to copy and to compare."""
     site.application.megabytes = 40

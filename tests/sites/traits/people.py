@@ -1,5 +1,5 @@
 """What goes on meanwhile: people who type, tools that tidy, other loads."""
-from site_model import Meanwhile, Site
+from site_model import Cause, Meanwhile, Site
 from traits import trait
 
 
@@ -23,6 +23,8 @@ def people_who_make_resources(site: Site) -> None:
         )
     )
     site.may_change.append("try-out")
+    # The manual says that an operation ends when somebody changes the configuration.
+    site.true_causes.append(Cause("try-out|configuration has changed|wrote back an older"))
 
 
 @trait()
