@@ -20,6 +20,7 @@ nft -s list ruleset | sed 's/^/nft /'
 tc qdisc show | grep -v noqueue | sed 's/^/tc /'
 find /sys/fs/cgroup -name cgroup.events -exec grep -ls 'frozen 1' {} + | sed 's/^/frozen /'
 ps -eo state,comm | awk '$1 == "T" {print "stopped process " $2}'
+grep -sH '^ours' /etc/*.conf
 ls /var/lib/jettyfleet-agent/leases 2>/dev/null | sed 's/^/lease /'
 for unit in corosync pacemaker pcsd haproxy; do
     echo "$unit is $(systemctl is-enabled $unit) $(systemctl is-active $unit)"; done 2>/dev/null

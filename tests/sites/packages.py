@@ -11,6 +11,7 @@ make() {{ # NAME VERSION [POSTINST]
     rm -rf /run/made; mkdir -p /run/made/DEBIAN
     printf 'Package: %s\\nVersion: %s\\nArchitecture: all\\nDescription: a trial\\n' $1 $2 > /run/made/DEBIAN/control
     echo 'Maintainer: site <root@localhost>' >> /run/made/DEBIAN/control
+    mkdir /run/made/etc; echo "version=$2" > /run/made/etc/$1.conf; echo /etc/$1.conf > /run/made/DEBIAN/conffiles
     [ -z "$3" ] || install -m 755 /dev/stdin /run/made/DEBIAN/postinst <<END
 #!/bin/sh
 $3

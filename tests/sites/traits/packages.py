@@ -50,7 +50,13 @@ def updated_by_hand_without_a_reboot(site: Site) -> None:
     no /run/reboot-required for a kernel (HankB/Ansible#12, isoblue#16)."""
     kernel = "/boot/vmlinuz-99.0.0-1-amd64"
     site.of_packages.append(
-        f"if [ $(hostname) = {site.nodes[0]} ]; then dpkg --install {PACKAGE}_*.deb >/dev/null; touch {kernel}; fi"
+        f"if [ $(hostname) = {site.nodes[0]} ]; then dpkg --force-confold -i {PACKAGE}_*.deb; touch {kernel}; fi"
     )
     site.jetty.gone.append(f"rm -f {kernel}")
     site.waits_for_reboot.append(site.nodes[0])
+
+
+@trait(only_for=["updates"])
+def settings_of_a_package_were_edited(site: Site) -> None:
+    """The site has a line of its own in a package's configuration file, and the update brings another such file."""
+    site.of_packages.insert(0, f"echo ours=yes >> /etc/{PACKAGE}.conf")

@@ -1,4 +1,4 @@
-"""What stands in the way of a reboot."""
+"""What stands in the way of a reboot, and of the return from it."""
 from site_model import Cause, Meanwhile, Site
 from traits import trait
 
@@ -27,3 +27,10 @@ def shutdown_hangs(site: Site) -> None:
     site.jetty.gone.append("systemctl kill -s KILL stuck 2>/dev/null || true")
     site.true_causes.append(Cause(f"{site.hangs}.*after its reboot"))
     site.may_change.append("stuck.service")
+
+
+@trait(only_for=["patch-night", "patch-night-reboot", "updates"])
+def cluster_is_off_at_boot(site: Site) -> None:
+    """Corosync and Pacemaker are started by hand, as `pcs cluster setup` leaves it (SUSE's KB 000020524)."""
+    site.jetty.after_chown.append("systemctl -q disable corosync pacemaker")
+    site.jetty.gone.append("systemctl -q enable corosync pacemaker")
