@@ -23,6 +23,8 @@ namespace {
 constexpr absl::Duration kAnswerTimeout = absl::Seconds(5);
 constexpr absl::Duration kFirstBackoff = absl::Milliseconds(200);
 constexpr absl::Duration kLongestBackoff = absl::Seconds(30);
+// systemd walks through all its folders to list unit files, and an operation asks for units several times a second.
+constexpr std::chrono::seconds kUnitFilesCount(10);
 
 std::string UnitOfPath(const char* path) {
   char* name = nullptr;
@@ -129,6 +131,7 @@ void UnitBus::Start() { Connect(); }
 
 void UnitBus::Connect() {
   reconnect_.reset();
+  files_count_until_ = {};
   sd_bus* bus = nullptr;
   int result = open_(&bus);
   bus_ = bus;
@@ -171,36 +174,39 @@ void UnitBus::Subscribe() {
   });
 }
 
-void UnitBus::ListNames(const std::string& pattern, std::function<void(absl::StatusOr<std::set<std::string>>)> done) {
+void UnitBus::ListNames(const std::string& pattern, std::function<void(Names)> done) {
   // systemd may have been away from the bus when it was asked.
   if (!subscribed_) Subscribe();
-  struct Listing {
-    int awaited = 2;
-    absl::StatusOr<std::set<std::string>> names = std::set<std::string>();
-    std::function<void(absl::StatusOr<std::set<std::string>>)> done;
-  };
-  const auto listing = std::make_shared<Listing>();
-  listing->done = std::move(done);
-  for (const bool unit_files : {false, true}) {
-    sd_bus_message* call = nullptr;
-    int made = sd_bus_message_new_method_call(bus_, &call, kSystemdName, kSystemdManagerPath, kSystemdManager,
-                                              unit_files ? "ListUnitFilesByPatterns" : "ListUnitsByPatterns");
-    if (made >= 0) made = sd_bus_message_append(call, "asas", 0, 1, pattern.c_str());
-    Ask(made, call, [this, listing, unit_files](sd_bus_message* answer) {
-      absl::Status status = ErrorOf(answer);
-      if (status.ok() && listing->names.ok() && ReadNames(answer, unit_files, &*listing->names) < 0) {
-        status = absl::InternalError("systemd lists units in an unexpected form");
-      }
-      if (!status.ok()) listing->names = status;
-      if (--listing->awaited > 0) return;
-      if (listing->names.ok()) {
-        if (complained_) LogInfo("systemd answers again");
-        complained_ = false;
-        backoff_ = kFirstBackoff;
-      }
-      listing->done(std::move(listing->names));
-    });
+  const auto now = std::chrono::steady_clock::now();
+  if (!files_.ok() || now >= files_count_until_) {
+    files_count_until_ = now + kUnitFilesCount;
+    List(/*unit_files=*/true, pattern, [this](Names files) { files_ = std::move(files); });
   }
+  // Calls are answered in order.
+  List(/*unit_files=*/false, pattern, [this, done = std::move(done)](Names names) {
+    if (!files_.ok()) return done(files_);
+    if (!names.ok()) return done(std::move(names));
+    if (complained_) LogInfo("systemd answers again");
+    complained_ = false;
+    backoff_ = kFirstBackoff;
+    names->insert(files_->begin(), files_->end());
+    done(std::move(names));
+  });
+}
+
+void UnitBus::List(bool unit_files, const std::string& pattern, std::function<void(Names)> done) {
+  sd_bus_message* call = nullptr;
+  int made = sd_bus_message_new_method_call(bus_, &call, kSystemdName, kSystemdManagerPath, kSystemdManager,
+                                            unit_files ? "ListUnitFilesByPatterns" : "ListUnitsByPatterns");
+  if (made >= 0) made = sd_bus_message_append(call, "asas", 0, 1, pattern.c_str());
+  Ask(made, call, [unit_files, done = std::move(done)](sd_bus_message* answer) {
+    if (absl::Status status = ErrorOf(answer); !status.ok()) return done(std::move(status));
+    std::set<std::string> names;
+    if (ReadNames(answer, unit_files, &names) < 0) {
+      return done(absl::InternalError("systemd lists units in an unexpected form"));
+    }
+    done(std::move(names));
+  });
 }
 
 void UnitBus::ReadUnit(const std::string& unit, std::function<void(absl::StatusOr<v1::UnitFact>)> done) {
@@ -275,9 +281,10 @@ int UnitBus::OnPropertiesChanged(sd_bus_message* message, void* userdata, sd_bus
 }
 
 int UnitBus::OnManagerSignal(sd_bus_message* message, void* userdata, sd_bus_error*) {
-  const UnitBus* const self = static_cast<UnitBus*>(userdata);
+  UnitBus* const self = static_cast<UnitBus*>(userdata);
   const std::string signal = sd_bus_message_get_member(message);
   if (signal != "UnitNew" && signal != "UnitRemoved") {
+    self->files_count_until_ = {};
     self->handlers_.on_reloaded();
     return 0;
   }

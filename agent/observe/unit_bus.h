@@ -4,6 +4,7 @@
 
 #include <systemd/sd-bus.h>
 
+#include <chrono>
 #include <functional>
 #include <memory>
 #include <set>
@@ -34,6 +35,7 @@ class UnitBus {
   };
   // As sd_bus_open_system: a new connection that the caller owns, or a negative errno.
   using Open = std::function<int(sd_bus**)>;
+  using Names = absl::StatusOr<std::set<std::string>>;
 
   UnitBus(Loop& loop, Open open, Handlers handlers);
   ~UnitBus();
@@ -44,8 +46,9 @@ class UnitBus {
   bool connected() const { return bus_ != nullptr; }
 
   // Only while connected. `done` comes later, or not at all when the connection is lost first.
-  // Names among loaded units and unit files that fit the pattern.
-  void ListNames(const std::string& pattern, std::function<void(absl::StatusOr<std::set<std::string>>)> done);
+  // Names among loaded units and unit files that fit the pattern, which is always the same. A file that nobody has told
+  // systemd of may be missing for some seconds.
+  void ListNames(const std::string& pattern, std::function<void(Names)> done);
   // All properties of one unit; `error` of the fact is empty.
   void ReadUnit(const std::string& unit, std::function<void(absl::StatusOr<v1::UnitFact>)> done);
 
@@ -59,6 +62,7 @@ class UnitBus {
   void Connect();
   int AddMatches();
   void Subscribe();
+  void List(bool unit_files, const std::string& pattern, std::function<void(Names)> done);
   // Takes an unsent call over and sends it, or loses the connection where the call could not even be made.
   void Ask(int made, sd_bus_message* call, OnAnswer on_answer);
   // Takes effect outside of sd-bus's own dispatching.
@@ -76,6 +80,8 @@ class UnitBus {
   sd_bus* bus_ = nullptr;
   bool subscribed_ = false;
   bool complained_ = false;
+  Names files_;
+  std::chrono::steady_clock::time_point files_count_until_;
   absl::Duration backoff_;
   std::unique_ptr<Timer> lose_;
   std::unique_ptr<Timer> reconnect_;

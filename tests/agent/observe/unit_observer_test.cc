@@ -120,6 +120,21 @@ TEST_F(UnitObserverTest, FindsJettyAmongFilesAndLoadedUnitsAndWhatIsWatched) {
                                             "jetty@green.service", "shop.service"));
 }
 
+TEST_F(UnitObserverTest, DoesNotHaveSystemdWalkItsFoldersForEachRead) {
+  const auto walks = [this] { return std::ranges::count(systemd_.calls, "ListUnitFilesByPatterns"); };
+  observer_.Start();
+  for (int i = 0; i < 5; ++i) Read();
+  EXPECT_EQ(walks(), 1);
+
+  systemd_.units["jetty12.service"] = {.loaded = false};
+  systemd_.unit_files.push_back("/lib/systemd/system/jetty12.service");
+  systemd_.SendReloading(false);
+  Read();
+  Read();
+  EXPECT_EQ(walks(), 2);
+  EXPECT_NE(observer_.Find("jetty12.service"), nullptr);
+}
+
 TEST_F(UnitObserverTest, ReadsAllProperties) {
   systemd_.units["jetty9.service"].drop_ins = {"/run/systemd/system/jetty9.service.d/50-pacemaker.conf"};
   systemd_.units["jetty9.service"].restarts = 3;
