@@ -57,7 +57,10 @@ struct Actor::Job {
         tools(processes, haproxy, clock, until),
         cib(tools, absl::StrCat(state_dir, "/act")) {}
 
-  std::optional<v1::Action> action;  // none: a sweep
+  bool is_sweep() const { return !action.has_value() && !follows_reload; }
+
+  std::optional<v1::Action> action;  // none: a sweep, or what follows a reload of HAProxy
+  bool follows_reload = false;
   std::vector<std::function<void(v1::ActionResult)>> done;
   std::vector<std::unique_ptr<Job>> along;  // carried out with this one; each has its own action, result and `done`
   const absl::Time began_at;
@@ -79,7 +82,9 @@ Actor::Actor(Loop& loop, ProcessRunner& processes, const Clock& clock, Options o
       leases_(options_.state_dir),
       looks_(loop, processes, clock, options_),
       markers_(processes, clock, InspectorOf(options_)) {
-  if (!options_.haproxy_socket.empty()) haproxy_.emplace(loop, options_.haproxy_socket);
+  if (options_.haproxy_socket.empty()) return;
+  haproxy_.emplace(loop, options_.haproxy_socket);
+  reloads_.emplace(loop, options_.haproxy_socket, clock, leases_, [this] { OnReload(); });
 }
 
 Actor::~Actor() = default;
@@ -103,6 +108,7 @@ absl::Status Actor::Open() {
   if (watched < 0)
     return absl::UnavailableError(absl::StrCat("cannot watch ", leases_.directory(), ": errno ", -watched));
   reported_leases_ = SerializedLeases();
+  if (reloads_.has_value()) reloads_->NoticeLeases();
   ArmSweep(kFirstSweep);
   return absl::OkStatus();
 }
@@ -219,7 +225,9 @@ void Actor::StartNext() {
 }
 
 Task<bool> Actor::RunJob(Job& job) {
-  if (!job.action.has_value()) {
+  if (job.follows_reload) {
+    job.result = co_await reloads_->SetAgain(job.tools);
+  } else if (!job.action.has_value()) {
     job.result = co_await SweepOnce(job);
   } else if (std::optional<v1::ActionResult> refusal = RefuseLate(job); refusal.has_value()) {
     job.result = *std::move(refusal);
@@ -363,6 +371,13 @@ Task<v1::ActionResult> Actor::SweepOnce(Job& job) {
   co_return worse.ok() ? Done() : Failed(worse);
 }
 
+void Actor::OnReload() {
+  if (!waiting_.empty() && waiting_.front()->follows_reload) return;
+  waiting_.push_front(NewJob(kSweepTimeout));
+  waiting_.front()->follows_reload = true;
+  StartNext();
+}
+
 void Actor::OnJobEnded() {
   running_ = Task<bool>();
   const std::unique_ptr<Job> job = std::move(current_);
@@ -379,15 +394,14 @@ void Actor::OnJobEnded() {
     if (!done && leases_.Find(CibLeaseOf(*each->action)) != nullptr) waiting_.push_back(NewJob(kSweepTimeout));
   }
   NoticeLeases();
-  if (!job->action.has_value()) {
+  if (job->is_sweep()) {
     sweep_failed_ = job->result.outcome() != v1::ActionResult::OUTCOME_DONE;
     // Worth no line where nothing is recorded: the cluster may just not run here.
     if (sweep_failed_ && !leases_.leases().empty()) {
       LogWarning(absl::StrCat("not yet cleared away: ", job->result.message()));
     }
     ArmSweep(sweep_failed_ ? kSweepRetry : kSweepInterval);
-  } else if (std::none_of(waiting_.begin(), waiting_.end(),
-                          [](const auto& next) { return !next->action.has_value(); })) {
+  } else if (std::none_of(waiting_.begin(), waiting_.end(), [](const auto& next) { return next->is_sweep(); })) {
     // An action may bring the next sweep forward by a lease of its own, never put it off: after a restart the first one
     // clears away what the agent's death has left, however much the coordinator asks for.
     ArmSweep(std::max(sweep_due_ - clock_.MonotonicNow(), absl::ZeroDuration()));
@@ -421,6 +435,7 @@ std::string Actor::SerializedLeases() const {
 }
 
 void Actor::NoticeLeases() {
+  if (reloads_.has_value()) reloads_->NoticeLeases();
   std::string now = SerializedLeases();
   if (now == reported_leases_) return;
   reported_leases_ = std::move(now);

@@ -17,6 +17,7 @@
 #include "absl/time/time.h"
 #include "agent/act/actor_options.h"
 #include "agent/act/cib/cib.h"
+#include "agent/act/balancer/reload_watch.h"
 #include "agent/act/lease/lease_store.h"
 #include "agent/act/lease/lease_timer.h"
 #include "agent/act/look_lane.h"
@@ -98,6 +99,7 @@ class Actor {
   Task<v1::ActionResult> CarryFaultOf(Job& job);
   FaultHands HandsOf(Job& job);
   UndoCommandOf UndoCommands() const;
+  void OnReload();
   void OnJobEnded();
   void Remember(const v1::ActionResult& result);
   std::string SerializedLeases() const;
@@ -117,6 +119,7 @@ class Actor {
   LookLane looks_;
   MarkerSweeper markers_;
   std::optional<AdminSocket> haproxy_;
+  std::optional<ReloadWatch> reloads_;
   EventSource watch_;
   std::string reported_leases_;
   bool sweep_failed_ = false;

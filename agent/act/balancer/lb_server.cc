@@ -69,26 +69,6 @@ Task<absl::Status> CheckProcesses(Tools& tools) {
   co_return info.ok() ? CheckOneProcess(*info) : info.status();
 }
 
-// Sets it and reads it back. FailedPrecondition: HAProxy said no, or did something else.
-Task<absl::Status> SetServerState(Tools& tools, std::string backend, std::string server,
-                                  v1::LbServerFact::AdminState state) {
-  if (const uint32_t port = CheckPortOf(backend); port != 0) {
-    const absl::Status set = co_await SetCheckPort(tools, port, state == v1::LbServerFact::ADMIN_STATE_READY);
-    co_return set;
-  }
-  const std::string word = AdminWord(state);
-  const absl::StatusOr<std::string> answer =
-      co_await tools.AskHaproxy(absl::StrCat("set server ", backend, "/", server, " state ", word));
-  if (!answer.ok()) co_return answer.status();
-  const absl::StatusOr<LbServerState> now = co_await ReadServerState(tools, backend, server);
-  if (!now.ok()) co_return now.status();
-  if (now->admin == state) co_return absl::OkStatus();
-  // Nothing is said where it worked.
-  co_return absl::FailedPreconditionError(absl::StrCat("HAProxy was asked to set ", backend, "/", server, " to ", word,
-                                                       " but it is ", AdminWord(now->admin), ": ",
-                                                       WhatItSaid(*answer)));
-}
-
 // After ready or drain: has HAProxy wait for its own next checks, as SetLbServer.until_checked says. False: it makes
 // none, or said no, and takes the server for what it did before.
 Task<bool> AwaitCheck(Tools& tools, std::string backend, std::string server, v1::LbServerFact::AdminState state) {
@@ -263,6 +243,25 @@ Task<absl::StatusOr<LbServerState>> ReadServerState(Tools& tools, std::string ba
   co_return ParseServerState(*answer, backend, server);
 }
 
+Task<absl::Status> SetServerState(Tools& tools, std::string backend, std::string server,
+                                  v1::LbServerFact::AdminState state) {
+  if (const uint32_t port = CheckPortOf(backend); port != 0) {
+    const absl::Status set = co_await SetCheckPort(tools, port, state == v1::LbServerFact::ADMIN_STATE_READY);
+    co_return set;
+  }
+  const std::string word = AdminWord(state);
+  const absl::StatusOr<std::string> answer =
+      co_await tools.AskHaproxy(absl::StrCat("set server ", backend, "/", server, " state ", word));
+  if (!answer.ok()) co_return answer.status();
+  const absl::StatusOr<LbServerState> now = co_await ReadServerState(tools, backend, server);
+  if (!now.ok()) co_return now.status();
+  if (now->admin == state) co_return absl::OkStatus();
+  // Nothing is said where it worked.
+  co_return absl::FailedPreconditionError(absl::StrCat("HAProxy was asked to set ", backend, "/", server, " to ", word,
+                                                       " but it is ", AdminWord(now->admin), ": ",
+                                                       WhatItSaid(*answer)));
+}
+
 Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommandOf undo_command,
                                    std::string operation_id, v1::SetLbServer act) {
   const bool is_check_port = CheckPortOf(act.backend()) != 0;
@@ -289,7 +288,9 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
   if (held != nullptr) earlier = *held;
   const absl::Time end = EndOf(held, now + FromProto(act.duration()));
   v1::LeaseRecord record = NewRecord(act, kLbServerLease, held, operation_id, now, end);
-  if (!AskedFor(record, act.state())) record.add_states(act.state());
+  auto& states = *record.mutable_states();
+  states.erase(std::remove(states.begin(), states.end(), act.state()), states.end());
+  states.Add(act.state());  // the last one is what counts after a reload
   record.mutable_lease()->set_ends_in_silence(act.ends_in_silence());
   const absl::Status armed =
       co_await ArmTimedLease(tools, leases, std::move(record), earlier, undo_command(act.lease_id()));

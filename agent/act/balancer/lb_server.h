@@ -47,6 +47,10 @@ Task<v1::ActionResult> SetLbAddress(Tools& tools, v1::SetLbAddress act);
 
 Task<absl::StatusOr<LbServerState>> ReadServerState(Tools& tools, std::string backend, std::string server);
 
+// Sets it and reads it back, whatever the leases say. FailedPrecondition: HAProxy said no, or did something else.
+Task<absl::Status> SetServerState(Tools& tools, std::string backend, std::string server,
+                                  v1::LbServerFact::AdminState state);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_AGENT_ACT_BALANCER_LB_SERVER_H_

@@ -1,6 +1,7 @@
 #include "absl/strings/match.h"
 #include "agent/act/balancer/lb_server.h"
 #include "tests/agent/act/actor_fixture.h"
+#include "tests/testing/agent/loop_until.h"
 
 namespace jettyfleet {
 namespace {
@@ -72,6 +73,64 @@ TEST_F(LbServerTest, DrainMaintReady) {
   EXPECT_THAT(cluster_.timers, IsEmpty());
   EXPECT_THAT(LeaseIds(), IsEmpty());
   EXPECT_THAT(Execute(Ready()), IsDone());
+}
+
+class ReloadTest : public LbServerTest {
+ protected:
+  // Until the agent has asked so often which process answers: by then it has done what it had to do before.
+  void LetItAsk(int times) {
+    const auto asked = [this] { return std::ranges::count(haproxy_->commands, "show info"); };
+    const auto enough = asked() + times;
+    ASSERT_TRUE(LoopUntil(*loop_, [&] { return asked() >= enough; }));
+  }
+  void ReloadWith(int state) {
+    LetItAsk(2);
+    haproxy_->servers["node-01"] = state;
+    ++haproxy_->pid;
+    LetItAsk(4);
+  }
+};
+
+TEST_F(ReloadTest, AServerGetsTheStateAgainThatItsLeaseAskedForLast) {
+  ASSERT_THAT(Execute(Drain()), IsDone());
+  ReloadWith(kReady);
+  EXPECT_EQ(State(), kDrain) << "there is no state file";
+  ASSERT_THAT(Execute(Maint()), IsDone());
+  ReloadWith(kDrain);
+  EXPECT_EQ(State(), kMaint) << "the state file was written a moment before";
+  ASSERT_THAT(Execute(Drain()), IsDone());
+  Restart();
+  ReloadWith(kReady);
+  EXPECT_EQ(State(), kDrain);
+}
+
+TEST_F(ReloadTest, AStateFileDoesNotBringBackWhatHasJustEnded) {
+  ASSERT_THAT(Execute(Maint()), IsDone());
+  ASSERT_THAT(Execute(Ready()), IsDone());
+  ReloadWith(kMaint);
+  EXPECT_EQ(State(), kReady);
+
+  clock_.Advance(absl::Seconds(11));
+  LoopFor(*loop_, absl::Milliseconds(300));
+  haproxy_->commands.clear();
+  LoopFor(*loop_, absl::Milliseconds(300));
+  EXPECT_THAT(haproxy_->commands, IsEmpty()) << "nothing is left to watch";
+}
+
+TEST_F(ReloadTest, WhatPeopleHaveSetStays) {
+  ASSERT_THAT(Execute(Drain()), IsDone());
+  haproxy_->servers["node-01"] = kReady;
+  LetItAsk(4);
+  EXPECT_EQ(State(), kReady) << "there was no reload";
+  ReloadWith(kMaint);
+  EXPECT_EQ(State(), kMaint) << "the lease never asked for it";
+}
+
+TEST_F(ReloadTest, ALeaseThatIsAboutToEndHoldsNothingAgain) {
+  ASSERT_THAT(Execute(Maint()), IsDone());
+  clock_.Advance(absl::Seconds(58));
+  ReloadWith(kReady);
+  EXPECT_EQ(State(), kReady);
 }
 
 TEST_F(LbServerTest, WhatEndsNearlyAsAskedKeepsItsTimer) {

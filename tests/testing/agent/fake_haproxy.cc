@@ -75,7 +75,9 @@ int FakeHaproxy::OnCommand(sd_event_source*, int fd, uint32_t, void* haproxy) {
 std::string FakeHaproxy::Answer(const std::string& command) {
   commands.push_back(command);
   const std::vector<std::string> words = absl::StrSplit(command, ' ');
-  if (command == "show info") return absl::StrCat("Name: HAProxy\nVersion: 2.4.22\nNbproc: ", processes, "\n\n");
+  if (command == "show info") {
+    return absl::StrCat("Name: HAProxy\nVersion: 2.4.22\nNbproc: ", processes, "\nPid: ", pid, "\n\n");
+  }
   if (words[0] == "show") {
     if (words[3] != "be_jetty") return "Can't find backend.\n\n";
     std::string rows = kHeader;

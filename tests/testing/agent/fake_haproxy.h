@@ -38,6 +38,7 @@ class FakeHaproxy {
   };
   std::map<std::string, Setting> settings;
   int processes = 1;
+  int pid = 700;  // another one after a reload
   bool ignores_set = false;
   bool denies_set = false;  // its socket has no level admin
   std::vector<std::string> commands;
