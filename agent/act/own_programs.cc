@@ -46,7 +46,7 @@ void AddPlace(const StagerOptions& options, const v1::ConfigurationPlace& place,
   argv->push_back("--state=" + options.state);
   argv->push_back("--place-unit=" + place.unit());
   argv->push_back("--place-node=" + place.node());
-  argv->push_back("--place-address=" + place.address());
+  if (!place.address().empty()) argv->push_back("--place-address=" + place.address());
   for (const std::string& folder : options.configuration_below) argv->push_back("--configuration-below=" + folder);
 }
 

@@ -3,7 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <string>
+
+#include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
 namespace {
@@ -55,6 +58,22 @@ TEST(PreviewTest, ATrialOpensNoPortOfTheRunningJetty) {
   layout.system_properties = {{"com.sun.management.jmxremote.port", "19010"}, {"site", "blue"}};
   EXPECT_THAT(JettyTrial(layout), testing::AllOf(testing::Contains("-Dsite=blue"),
                                                  testing::Not(testing::Contains(HasSubstr("jmxremote")))));
+}
+
+TEST(PreviewTest, AUnitNeedsNoUserAndNoGroup) {
+  const TemporaryDirectory directory;
+  const std::string java = directory.path() + "/java";
+  std::filesystem::create_symlink("/bin/true", java);
+  std::filesystem::create_directory(directory.path() + "/options");
+  UnitState unit;
+  unit.exec_start = {java, "-jar", "/usr/share/jetty9/start.jar", "jetty.home=/usr/share/jetty9", "jetty.base=/srv/x"};
+  const PreviewOptions options = {directory.path() + "/trials", "agent/archive/jettyfleet-stager"};
+  for (const char* const user : {"", "root"}) {
+    unit.user = user;
+    EXPECT_EQ(TryConfiguration(unit, directory.path() + "/options", With("jvm.ini", "-Xmx2g\n"), {}, options),
+              absl::OkStatus());
+  }
+  EXPECT_TRUE(std::filesystem::exists(options.folders)) << "nothing was tried";
 }
 
 TEST(PreviewTest, BrokenXmlIsNamedWithItsLine) {
