@@ -11,7 +11,7 @@ from answers import Answer, advised, true_causes, untrue
 from lab_hosts import Lab
 from operations import DONE, TASK, Operation
 from rules import PASSED
-from site_model import Site
+from site_model import SETTINGS, Site
 
 LIMIT_S = 600
 MOST_ADVICE = 8
@@ -20,7 +20,6 @@ FIRMWARE = f"""#!/bin/sh
 [ "$1" = plan ] && {{ echo "would write the firmware"; exit 0; }}
 date > {DONE}
 """
-OLD_FLAGS = "--exec\n-XX:+UseConcMarkSweepGC\n-XX:MaxPermSize=128m\n"
 WHY = ["--why", "a site by chance"]
 
 
@@ -60,15 +59,13 @@ class Administrator:
                 self._lab.must(node, "sh", "-c", f"chmod 755 {TASK}; rm -f {DONE}")
         if not operation.release:
             return Answer("", PASSED, "")
-        if self._site.pushed == "flags":
+        if self._site.settings:
             self._lab.must("ops-01", "mkdir", "-p", "/root/jetty-base/start.d")
-            self._lab.write("ops-01", "/root/jetty-base/start.d/jvm.ini", OLD_FLAGS)
+            self._lab.write("ops-01", f"/root/jetty-base/{SETTINGS}", self._site.settings)
             return self._pushes("/root/jetty-base", "jetty-base", operation.release)
-        makes = {
-            "zip": archives.zip_around,
-            "broken-release": archives.does_not_deploy,
-            "failing-release": archives.answers_errors,
-        }.get(self._site.pushed or operation.name, archives.release)
+        broken = archives.zip_around if self._site.is_no_release else archives.does_not_deploy
+        bad = {"broken-release": broken, "failing-release": archives.answers_errors}
+        makes = bad.get(operation.name, archives.release)
         self._lab.put("ops-01", "/root/counter.war", makes(self._site.application, operation.release))
         return self._pushes("/root/counter.war", "counter", operation.release)
 
@@ -81,16 +78,21 @@ class Administrator:
         return "; ".join(filter(None, wrong))
 
     def carries_out(self, operation: Operation) -> Answer:
-        name = "jetty-base:" if self._site.pushed == "flags" else "counter:"
+        name = "jetty-base:" if self._site.settings else "counter:"
         argv = [word.replace("counter:", name) for word in operation.argv]
         return self.types("jettyfleet", *argv, *self._site.options, "--baseline", "1s", *WHY)
 
     def remedies(self, refused: Answer) -> bool:
         """Types what a refusal advises; if it advises no command, does what its words say, where they are true. False:
         there is nothing to do about it."""
+        causes = [cause for cause, _ in true_causes(self._site.true_causes, refused)]
+        for cause in causes:
+            if cause.asked_to_stop and cause.asked_to_stop in self._site.meanwhile:
+                self._site.meanwhile.remove(cause.asked_to_stop)
+                return True
         if self._follows_advice(refused):
             return True
-        remedies = [one for cause, _ in true_causes(self._site.true_causes, refused) for one in cause.remedy]
+        remedies = [one for cause in causes for one in cause.remedy]
         for one in remedies:
             self.types("sh", "-c", one.commands, host=one.host)
         return bool(remedies)

@@ -25,9 +25,10 @@ def advised(text: str) -> list[str]:
 
 
 def true_causes(causes: Sequence[Cause], answer: Answer) -> list[tuple[Cause, str]]:
-    """What an answer names that this site does have, as its traits say; each with the line that names it."""
-    named = [(cause, re.search(f".*({cause.pattern}).*", answer.text)) for cause in causes]
-    return [(cause, " ".join(line[0].split())) for cause, line in named if line]
+    """What an answer gives as its reason that this site does have, as its traits say; each with its line."""
+    reasons = _reasons(answer)
+    named = [(cause, [line for line in reasons if re.search(cause.pattern, line)]) for cause in causes]
+    return [(cause, lines[0]) for cause, lines in named if lines]
 
 
 def untrue(question: Question, answer: Answer) -> str:
@@ -38,8 +39,12 @@ def untrue(question: Question, answer: Answer) -> str:
     return f"{answer.typed} says '{found[0]}'" if found else f"{answer.typed} does not say '{question.pattern}'"
 
 
-def last_words(answer: Answer) -> str:
+def _reasons(answer: Answer) -> list[str]:
     """The lines that tell a person what came of it."""
     lines = [" ".join(line.split()) for line in answer.text.splitlines() if line.strip()]
     telling = [line for line in lines if line.startswith(("result", "jettyfleet:")) or "gate closed" in line]
-    return f"{answer.typed[:60]}: exit {answer.code}: {' | '.join((telling or lines[-2:])[:3])[:400]}"
+    return sorted(telling, key=lambda line: not line.startswith("result")) or lines[-2:]
+
+
+def last_words(answer: Answer) -> str:
+    return f"{answer.typed[:60]}: exit {answer.code}: {' | '.join(_reasons(answer)[:3])[:400]}"

@@ -2,11 +2,12 @@
 from __future__ import annotations
 
 import dataclasses
-from typing import Callable
+from typing import Callable, Optional
 
 PORT = 8080
 JETTY_HOME = "/usr/share/jetty9"
 COOKIE = "JFSRV"
+SETTINGS = "start.d/site.ini"
 PACKAGE = "site-library"
 # By HTTP, since apt keeps no lists of a file: source.
 SERVES_PACKAGES = """systemctl is-active -q mirror ||
@@ -117,6 +118,7 @@ class Cause:
 
     pattern: str
     remedy: list[Meanwhile] = dataclasses.field(default_factory=list)
+    asked_to_stop: Optional[Meanwhile] = None
 
 
 @dataclasses.dataclass
@@ -155,7 +157,8 @@ class Site:
     more_backends: list[str] = dataclasses.field(default_factory=list)  # with the same servers
     more_urls: list[str] = dataclasses.field(default_factory=list)  # other routes of its clients
     options: list[str] = dataclasses.field(default_factory=list)  # that its people give to the operation
-    pushed: str = ""  # "zip" or "flags", in place of a broken release: what is seen to be none without a try
+    settings: str = ""  # the text of SETTINGS, which is rolled out in place of an archive
+    is_no_release: bool = False  # as anybody can see without a try: these settings, or a zip around the archive
     hangs: str = ""  # a node whose power somebody cuts once the operation has ended
     # For the judge.
     true_causes: list[Cause] = dataclasses.field(default_factory=list)

@@ -39,7 +39,7 @@ def save(lab: Lab) -> None:
 
 
 def take_off(lab: Lab, site: Site) -> None:
-    shell(lab, "ops-01", [f"systemctl stop jettyfleet-coordinator; rm -rf {OWN_STATE}"])
+    shell(lab, "ops-01", [f"systemctl stop jettyfleet-coordinator; rm -rf {OWN_STATE} /root/jetty-base"])
     forget = f"systemctl stop jettyfleet-agent; rm -rf {OWN_STATE}"
     each(lambda host: shell(lab, host, [forget]), [*site.nodes, "lb-01"])
     shell(lab, site.nodes[0], [CLUSTER])

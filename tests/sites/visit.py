@@ -20,7 +20,7 @@ from lab_hosts import Follower, Lab
 from making import FIRST
 from operations import DONE, Operation
 from rules import FAILED, PASSED, Seen, Verdict, judge, misdone
-from site_model import Meanwhile, Site
+from site_model import SETTINGS, Meanwhile, Site
 
 CLIENT = pathlib.Path(__file__).resolve().parent.parent / "lab/client.py"
 # How long what was taken out may need to come back after the end: a rollback, a boot and a start are part of it.
@@ -142,7 +142,8 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
     while True:
         answer, seen = _one_try(lab, site, operation, person, clients)
         verdict = judge(seen)
-        is_refused = verdict.kind in ("refused", "wrong-refused") and not seen.restarted
+        # An advised command may show a cause to be true that no trait lists.
+        is_refused = verdict.kind == "refused" or (verdict.kind == "wrong-refused" and not seen.restarted)
         if not is_refused or len(remedied) == MOST_REMEDIES or not person.remedies(answer):
             return dataclasses.replace(verdict, after=" | ".join(remedied))
         remedied.append(verdict.why)
@@ -161,15 +162,16 @@ def _one_try(
     if site.hangs and answer.code == FAILED:
         lab.do("crash", site.hangs)
         lab.do("boot", site.hangs)
-    left = _comes_back(lab, site, before, serving, operation.release if passed and operation.release else FIRST)
+    release = operation.release if passed and operation.release and not site.settings else FIRST
+    left = _comes_back(lab, site, before, serving, release)
     restarted, rebooted = _changed(processes, facts.processes(lab, site)), _changed(boots, facts.boots(lab, site))
     harm = clients.harmed()
     time.sleep(QUIET_S)
-    return answer, Seen(
+    seen = Seen(
         answer.code,
         last_words(answer),
         is_good=operation.good,
-        is_no_release=bool(site.pushed),
+        is_no_release=site.is_no_release,
         restarted=", ".join(restarted),
         left=left,
         harm=harm,
@@ -178,9 +180,15 @@ def _one_try(
         left_out=misdone(site, operation, serving, restarted, rebooted, _without_task(lab, site, operation)),
         true_cause=_true_cause(site, answer),
     )
+    site.waits_for_reboot = [node for node in site.waits_for_reboot if node not in rebooted]
+    return answer, seen
 
 
 def _without_task(lab: Lab, site: Site, operation: Operation) -> list[str]:
+    """Nodes that lack the task's trace, the update, or the new settings."""
+    if site.settings:
+        file = f"{site.jetty.base}/{SETTINGS}"
+        return [node for node in site.runs_on if lab.run(node, "cat", file).out != site.settings]
     if operation.task == "os-update":
         return packages.behind(lab, site)
     return [node for node in site.nodes if operation.task and lab.run(node, "test", "-e", DONE).code != 0]

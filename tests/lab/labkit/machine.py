@@ -92,20 +92,26 @@ def _shared_sessions(lab, host):
 
 def containers(lab, host):
     """Process ids of systemd-nspawn for this very host of this very lab."""
-    found = []
-    for entry in pathlib.Path("/proc").glob("[0-9]*/cmdline"):
-        try:
-            argv = entry.read_bytes().split(b"\0")
-        except OSError:
-            continue
-        if argv[0].endswith(b"systemd-nspawn") and lab.machine(host).encode() in argv:
-            found.append(int(entry.parent.name))
-    return found
+    return [int(name) for name in os.listdir("/proc") if name.isdigit() and _is_container(lab, host, name)]
+
+
+def _is_container(lab, host, pid):
+    try:
+        with open(f"/proc/{pid}/cmdline", "rb") as cmdline:
+            argv = cmdline.read().split(b"\0")
+    except OSError:
+        return False
+    return argv[0].endswith(b"systemd-nspawn") and lab.machine(host).encode() in argv
+
+
+# Where a host's container was found last: to look through all processes takes longer than most commands on a host.
+_last_found = {}
 
 
 def init(lab, host):
     """The process id of the container's init as seen on this machine, or None."""
-    for container in containers(lab, host):
+    last = _last_found.get(lab.machine(host))
+    for container in [last] if last and _is_container(lab, host, last) else containers(lab, host):
         try:
             children = pathlib.Path(f"/proc/{container}/task/{container}/children").read_text().split()
         except OSError:
@@ -113,6 +119,7 @@ def init(lab, host):
         for child in children:
             try:
                 if pathlib.Path(f"/proc/{child}/comm").read_text().strip() in ("systemd", "init"):
+                    _last_found[lab.machine(host)] = container
                     return int(child)
             except OSError:
                 continue

@@ -1,6 +1,6 @@
 """Where Jetty's base, its work folder and its archives lie, and whose they are. Bases first: the others name it."""
 from operations import RELEASES
-from site_model import Cause, Site
+from site_model import SETTINGS, Cause, Site
 from traits import trait
 
 # Every host of a lab sees this one folder.
@@ -56,8 +56,6 @@ def current_of_the_deploy_user(site: Site) -> None:
         "ln -s /srv/releases/current/counter.war webapps/counter.war",
     ]
     site.jetty.gone.append("rm -rf /srv/releases")
-    # Root follows no link that another user can lead elsewhere.
-    site.true_causes.append(Cause("/srv/releases|deploy"))
 
 
 @trait(one_of="archive", only_for=RELEASES)
@@ -76,21 +74,29 @@ def one_webapps_for_all(site: Site) -> None:
     """All nodes mount webapps from one share (Clusters from Scratch, on active/active)."""
     site.jetty.after_chown += [f"mkdir -p {SHARE}; flock {SHARE} cp -a webapps/. {SHARE}/", f"mount -B {SHARE} webapps"]
     site.jetty.gone.insert(0, f"umount {site.jetty.base}/webapps || true; rm -rf {SHARE} || true")
-    site.true_causes.append(Cause("share|same directory"))
+    site.true_causes.append(Cause("webapps is one directory"))
+
+
+@trait(only_for=["rollout"])
+def new_configuration(site: Site) -> None:
+    """The release is a file of Jetty's settings, and no archive."""
+    site.settings = "jetty.httpConfig.sendServerVersion=false\n"
+    site.of_resource.append(f"configuration: {{jetty-base: {site.jetty.base}}}")
+    site.may_change.append(SETTINGS)
 
 
 @trait(one_of="pushed", only_for=["broken-release"])
 def zip_around_the_archive(site: Site) -> None:
     """The build server's download is a zip that holds the archive, and somebody has renamed it."""
-    site.pushed = "zip"
+    site.is_no_release = True
     site.true_causes.append(Cause("portal/counter.war"))
 
 
 @trait(one_of="pushed", only_for=["broken-release"])
 def flags_of_an_older_java(site: Site) -> None:
     """A new configuration has options of Java 8, with which this Java does not start (docker-library/tomcat#307)."""
-    site.pushed = "flags"
-    site.of_resource.append(f"configuration: {{jetty-base: {site.jetty.base}}}")
+    new_configuration(site)
+    site.settings, site.is_no_release = "--exec\n-XX:+UseConcMarkSweepGC\n-XX:MaxPermSize=128m\n", True
     site.true_causes.append(Cause("UseConcMarkSweepGC|MaxPermSize"))
 
 

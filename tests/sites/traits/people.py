@@ -15,16 +15,14 @@ def people_who_look(site: Site) -> None:
 @trait()
 def people_who_make_resources(site: Site) -> None:
     """Somebody makes and removes another resource with pcs meanwhile."""
-    site.meanwhile.append(
-        Meanwhile(
-            site.nodes[0],
-            "while sleep 5; do pcs resource create try-out ocf:pacemaker:Dummy; sleep 5; "
-            "pcs resource delete try-out; done",
-        )
+    colleague = Meanwhile(
+        site.nodes[0],
+        "while sleep 5; do pcs resource create try-out ocf:pacemaker:Dummy; sleep 5; pcs resource delete try-out; done",
     )
+    site.meanwhile.append(colleague)
     site.may_change.append("try-out")
     # The manual says that an operation ends when somebody changes the configuration.
-    site.true_causes.append(Cause("try-out|configuration has changed|wrote back an older"))
+    site.true_causes.append(Cause("try-out|configuration has changed|wrote back an older", asked_to_stop=colleague))
 
 
 @trait()
