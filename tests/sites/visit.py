@@ -33,6 +33,7 @@ class Clients:
     """The lab's own, on every route to the site: people with sessions, reports and uploads. To be closed."""
 
     def __init__(self, lab: Lab, site: Site) -> None:
+        making.wait_for_haproxy(lab)
         lab.put("ops-01", "/run/client.py", CLIENT.read_bytes())
         page = site.application.login and "health.jsp"  # the others send its people elsewhere
         people = ["--body", "version="]

@@ -116,7 +116,12 @@ def weights_that_differ(site: Site) -> None:
     site.balancer.weights = {site.nodes[0]: 200}
 
 
-@trait()
+@trait(
+    not_with=dict.fromkeys(
+        ["connections-handed-on", "bound-by-address", "bound-by-a-table"],
+        "a lab's clients all come from one address, and one such server is too small for them",
+    )
+)
 def few_connections_for_a_server(site: Site) -> None:
     """maxconn: whoever comes beyond waits in HAProxy's queue."""
     site.balancer.server_defaults += " maxconn 8"
@@ -154,7 +159,12 @@ def of_another_team(site: Site) -> None:
     """HAProxy belongs to others, and asks a port of the nodes whether they should have clients."""
     site.balancer.check_port = 8079
     site.balancer.server_defaults += " port 8079"
-    site.jetty.after_chown.append("systemctl enable --now -q jettyfleet-check@8079.socket")
+    setting = "/etc/jettyfleet/check-ports/8079"
+    site.jetty.after_chown += [
+        f"sed -n 's/^jetty.http.host=\\(.*\\)/JETTY=\\1:{PORT}/p' start.ini | install -D -m 644 /dev/stdin {setting}",
+        "systemctl enable --now -q jettyfleet-check@8079.socket",
+    ]
+    site.jetty.gone.append(f"rm -f {setting}")
     site.jetty.gone.append("systemctl disable --now -q jettyfleet-check@8079.socket")
     site.jetty.gone.append("systemctl stop -q jettyfleet-check@8079.service")
 

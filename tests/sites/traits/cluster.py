@@ -99,7 +99,8 @@ def opt_in_cluster(site: Site) -> None:
     """symmetric-cluster=false: a resource runs where a constraint allows it (Pacemaker's manual)."""
     site.before_resource.append("pcs property set symmetric-cluster=false")
     site.before_resource.append(
-        "pcs constraint location switch prefers " + " ".join(f"{node}=0" for node in site.nodes)
+        "pcs constraint location 'regexp%^(switch|orders-db|relay|mount-clone)$' prefers "
+        + " ".join(f"{node}=0" for node in site.nodes)
     )
     if site.made_by_hand:
         site.made_by_hand.append(

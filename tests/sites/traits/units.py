@@ -1,5 +1,5 @@
 """The units by which Jetty runs."""
-from site_model import Site
+from site_model import Cause, Meanwhile, Site
 from traits import trait
 
 
@@ -19,6 +19,12 @@ def named_after_the_application(site: Site) -> None:
 def init_script(site: Site) -> None:
     """jetty.sh lies in /etc/init.d, and systemd makes the unit of it (Jetty's manual; puppet-solr#32)."""
     site.jetty.unit, site.jetty.init_script = "jetty", True
+    if site.settings:
+        settings = "/etc/jettyfleet/agent.conf"
+        line = f'configuration-below = "{site.jetty.base}"'
+        allow = f"echo '{line}' >> {settings}; systemctl restart jettyfleet-agent"
+        site.true_causes.append(Cause("starts as root", [Meanwhile(node, allow) for node in site.nodes]))
+        site.jetty.gone.append(f"sed -i /^configuration-below/d {settings}")
 
 
 @trait(not_with={"init-script": "an init script has no unit of its own to say it in"})
