@@ -63,6 +63,6 @@ def _zip(files: dict[str, bytes], application: Application, version: str) -> byt
     with zipfile.ZipFile(content, "w") as archive:
         for name, text in files.items():
             archive.writestr(zipfile.ZipInfo(name, time), text)
-        if application.megabytes:
+        if application.megabytes and "WEB-INF/data" not in files:
             archive.writestr(zipfile.ZipInfo("WEB-INF/data", time), bytes(application.megabytes << 20))
     return content.getvalue()
