@@ -240,8 +240,9 @@ absl::Status TryConfiguration(const UnitState& unit, const std::string& target, 
   if (!folder.ok()) return folder.status();
   if (absl::Status laid_out = LayOut(set, gone, folder->path()); !laid_out.ok()) return laid_out;
   // Most units name no group. An empty value has to be a word of its own: behind "=" the next word is taken for it.
-  const std::vector<std::string> begin = {options.program, "preview", "--files=" + folder->path(), "--target=" + target,
-                                          "--user", unit.user, "--group", unit.group, "--"};
+  const std::vector<std::string> begin = {
+      options.program, "preview", "--files=" + folder->path(), "--target=" + target, "--user", unit.user, "--group",
+      unit.group,      "--"};
   const CommandInput input = {VariablesForTrial(layout.environment), {}};
   const auto complaint_of = [&](const std::vector<std::string>& command) -> std::string {
     std::vector<std::string> argv = begin;
