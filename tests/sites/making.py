@@ -42,7 +42,7 @@ CONTEXT = """<?xml version="1.0"?>
 """
 INIT_SCRIPT = """cp {home}/bin/jetty.sh /etc/init.d/{unit}; chmod 755 /etc/init.d/{unit}
 printf '%s\\n' JETTY_HOME={home} JETTY_BASE={base} JETTY_USER=jetty JETTY_RUN={base}/tmp \\
-    TMPDIR={base}/tmp 'JAVA_OPTIONS="{java}"' > /etc/default/{unit}"""
+    JETTY_START_TIMEOUT=100 TMPDIR={base}/tmp 'JAVA_OPTIONS="{java}"' > /etc/default/{unit}"""
 
 
 def unit_text(jetty: Jetty) -> str:

@@ -55,10 +55,11 @@ def judge(seen: Seen) -> Verdict:
     for kind, why in broken.items():
         if why:
             return Verdict(kind, f"{why} ({seen.words})")
-    if passed or (seen.code == FAILED and not seen.is_good):
-        return Verdict("right")
-    if seen.true_cause:
+    if seen.true_cause and not passed:
         return Verdict("refused", seen.true_cause)
+    # A release that no node has tried cannot have been the reason.
+    if passed or (seen.code == FAILED and not seen.is_good and seen.restarted):
+        return Verdict("right")
     return Verdict("wrong-failed" if seen.code == FAILED else "wrong-refused", seen.words)
 
 

@@ -159,7 +159,7 @@ class Site:
     options: list[str] = dataclasses.field(default_factory=list)  # that its people give to the operation
     settings: str = ""  # the text of SETTINGS, which is rolled out in place of an archive
     is_no_release: bool = False  # as anybody can see without a try: these settings, or a zip around the archive
-    hangs: str = ""  # a node whose power somebody cuts once the operation has ended
+    hangs: str = ""  # a node whose power somebody cuts who is sent to its console
     # For the judge.
     true_causes: list[Cause] = dataclasses.field(default_factory=list)
     questions: list[Question] = dataclasses.field(default_factory=list)

@@ -19,7 +19,7 @@ from answers import Answer, last_words, true_causes
 from lab_hosts import Follower, Lab
 from making import FIRST
 from operations import DONE, Operation
-from rules import FAILED, PASSED, Seen, Verdict, judge, misdone
+from rules import PASSED, Seen, Verdict, judge, misdone
 from site_model import SETTINGS, Meanwhile, Site
 
 CLIENT = pathlib.Path(__file__).resolve().parent.parent / "lab/client.py"
@@ -160,7 +160,7 @@ def _one_try(
     clients.harmed()
     answer = _beside_others(lab, site, operation, person)
     passed = answer.code == PASSED
-    if site.hangs and answer.code == FAILED:
+    if site.hangs and "console" in answer.text:
         lab.do("crash", site.hangs)
         lab.do("boot", site.hangs)
     release = operation.release if passed and operation.release and not site.settings else FIRST
@@ -178,18 +178,18 @@ def _one_try(
         harm=harm,
         harm_after=clients.harmed(),
         hides_harm=site.harm_of_bad_releases,
-        left_out=misdone(site, operation, serving, restarted, rebooted, _without_task(lab, site, operation)),
+        left_out=misdone(site, operation, serving, restarted, rebooted, _lacking(lab, site, operation, serving)),
         true_cause=_true_cause(site, answer),
     )
     site.waits_for_reboot = [node for node in site.waits_for_reboot if node not in rebooted]
     return answer, seen
 
 
-def _without_task(lab: Lab, site: Site, operation: Operation) -> list[str]:
+def _lacking(lab: Lab, site: Site, operation: Operation, serving: list[str]) -> list[str]:
     """Nodes that lack the task's trace, the update, or the new settings."""
     if site.settings:
         file = f"{site.jetty.base}/{SETTINGS}"
-        return [node for node in site.runs_on if lab.run(node, "cat", file).out != site.settings]
+        return [node for node in serving if lab.run(node, "cat", file).out != site.settings]
     if operation.task == "os-update":
         return packages.behind(lab, site)
     return [node for node in site.nodes if operation.task and lab.run(node, "test", "-e", DONE).code != 0]
