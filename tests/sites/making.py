@@ -118,7 +118,8 @@ def make(lab: Lab, site: Site) -> bool:
     if not site.made_by_hand:
         return True
     shell(lab, site.nodes[0], site.after_resource)
-    return wait_until_served(lab, site, FIRST, 120)
+    # On a busy machine Pacemaker starts one after the other.
+    return wait_until_served(lab, site, FIRST, 120 + len(site.runs_on) * site.application.start_seconds)
 
 
 def each(act: Callable[[str], None], hosts: list[str]) -> None:

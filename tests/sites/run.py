@@ -131,6 +131,8 @@ def main() -> int:
         parser.error(
             f"no such traits: {', '.join(unknown)}; --list has them" if unknown else "--traits goes with --operation"
         )
+    if not traits.fit(chosen):
+        parser.error("no site has all of these traits; `one_of` and `not_with` in tests/sites/traits say why")
 
     # As at Ctrl-C: the site is taken off.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
