@@ -172,6 +172,7 @@ Dpkg::Options {{ "--admindir={self.top}/dpkg"; "--instdir={self.top}/root"; "--f
         told = self.task()
         self.assertEqual(told.returncode, 101, told)
         self.assertIn("are not installed: site-library; 'apt-get -s install PACKAGE'", told.stdout)
+        self.assertIn("held or phased", told.stdout)
 
     def test_a_held_lock_is_named(self):
         self.sources()

@@ -35,8 +35,8 @@ def put(lab: Lab, site: Site) -> None:
     each(lambda node: shell(lab, node, [script, *site.of_packages]), site.nodes)
 
 
-def behind(lab: Lab, site: Site) -> list[str]:
-    """Nodes that have the old version. A phased update may pass over all of them, and not over some."""
+def behind(lab: Lab, site: Site, said: str) -> list[str]:
+    """Nodes that have the old version. A phased update may pass over all of them, if that is said."""
     query = ("dpkg-query", "-W", "-f", "${Version}", PACKAGE)
     old = [node for node in site.nodes if lab.run(node, *query).out.strip() != NEW]
-    return [] if site.phased_updates and old == site.nodes else old
+    return [] if site.phased_updates and old == site.nodes and "phased" in said else old

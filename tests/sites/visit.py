@@ -168,6 +168,7 @@ def _one_try(
     restarted, rebooted = _changed(processes, facts.processes(lab, site)), _changed(boots, facts.boots(lab, site))
     harm = clients.harmed()
     time.sleep(QUIET_S)
+    lacking = _lacking(lab, site, operation, serving, answer)
     seen = Seen(
         answer.code,
         last_words(answer),
@@ -178,20 +179,20 @@ def _one_try(
         harm=harm,
         harm_after=clients.harmed(),
         hides_harm=site.harm_of_bad_releases,
-        left_out=misdone(site, operation, serving, restarted, rebooted, _lacking(lab, site, operation, serving)),
+        left_out=misdone(site, operation, serving, restarted, rebooted, lacking),
         true_cause=_true_cause(site, answer),
     )
     site.waits_for_reboot = [node for node in site.waits_for_reboot if node not in rebooted]
     return answer, seen
 
 
-def _lacking(lab: Lab, site: Site, operation: Operation, serving: list[str]) -> list[str]:
+def _lacking(lab: Lab, site: Site, operation: Operation, serving: list[str], answer: Answer) -> list[str]:
     """Nodes that lack the task's trace, the update, or the new settings."""
     if site.settings:
         file = f"{site.jetty.base}/{SETTINGS}"
         return [node for node in serving if lab.run(node, "cat", file).out != site.settings]
     if operation.task == "os-update":
-        return packages.behind(lab, site)
+        return packages.behind(lab, site, answer.text)
     return [node for node in site.nodes if operation.task and lab.run(node, "test", "-e", DONE).code != 0]
 
 
