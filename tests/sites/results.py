@@ -58,8 +58,9 @@ def is_doubtful(tries: list[Result]) -> bool:
 
 
 def counts(tries: list[Result]) -> Result:
-    """The try by which the site is judged."""
-    return tries[0] if is_doubtful(tries) else tries[-1]
+    """The try by which the site is judged. A repeat that could not be made clears nothing."""
+    is_unsettled = is_doubtful(tries) or any(one.verdict.kind == "unmade" for one in tries[1:])
+    return tries[0] if is_unsettled else tries[-1]
 
 
 def summary(sites: dict[int, list[Result]]) -> list[str]:

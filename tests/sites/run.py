@@ -8,7 +8,6 @@ line for each site, and at the end `sites: N passed, N failed`. Exit code 1 when
 from __future__ import annotations
 
 import argparse
-import contextlib
 import fcntl
 import pathlib
 import random
@@ -199,8 +198,11 @@ def draw_and_settle(runner: Runner, options: argparse.Namespace) -> int:
         fcntl.flock(runners, fcntl.LOCK_SH)
         draw(runner, options, file)
         fcntl.flock(runners, fcntl.LOCK_UN)
-        with contextlib.suppress(BlockingIOError):
+        try:
             fcntl.flock(runners, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            print("  sites  another runner still draws, and will repeat what was wrong", flush=True)
+        else:
             if not options.once:
                 settle(runner, options.name, file)
     sites = results.read(file)

@@ -118,6 +118,7 @@ class SitesTest(unittest.TestCase):
             (wrong + right * 2, True, "sites: 0 passed, 1 failed"),
             (wrong + right * 3, False, "sites: 1 passed, 0 failed"),
             (wrong + right * 2 + wrong, False, "sites: 0 passed, 1 failed"),
+            (wrong + right * 2 + "7 unmade 9 rollout a,b  no Jetty\n", False, "sites: 0 passed, 1 failed"),
             ("7 unmade 9 rollout a,b  no Jetty\n", False, "sites: 0 passed, 0 failed"),
         ]:
             with self.subTest(text):
