@@ -180,6 +180,7 @@ absl::StatusOr<std::vector<v1::LbServerFact>> ParseShowStat(const std::string& c
     server.set_check_status(std::string(absl::StripPrefix(Cell(row, columns, "check_status"), "* ")));
     server.set_agent_status(std::string(absl::StripPrefix(Cell(row, columns, "agent_status"), "* ")));
     server.set_backup(Cell(row, columns, "bck") == "1");
+    server.set_passes_connections_on(Cell(row, columns, "mode") == "tcp");
     const ServerName followed = absl::StrSplit(Cell(row, columns, "tracked"), absl::MaxSplits('/', 1));
     if (!followed.second.empty()) tracked[{server.backend(), server.server()}] = followed;
     if (errors.known) {

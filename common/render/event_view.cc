@@ -87,7 +87,8 @@ std::string ActionWords(const v1::Action& action) {
       return absl::StrCat("remove ", action.remove_cib_lease().lease_id());
     case v1::Action::kSetLbServer:
       return absl::StrCat("set ", action.set_lb_server().backend(), "/", action.set_lb_server().server(), " to ",
-                          AdminWord(action.set_lb_server().state()));
+                          AdminWord(action.set_lb_server().state()),
+                          action.set_lb_server().closes_connections() ? " and close its connections" : "");
     case v1::Action::kCreateResource:
       return absl::StrCat("create resource ", action.create_resource().name());
     case v1::Action::kCloneResource:

@@ -30,7 +30,12 @@ constexpr absl::Duration kLockAgain = absl::Seconds(1);
 // After a refusal, while what the lock was taken for still holds.
 constexpr absl::Duration kRenewAgain = absl::Seconds(10);
 // What a step does to an instance is over before the lease is.
-const DrainLimits kDrainLimits = {absl::Minutes(6), absl::Seconds(30), absl::Seconds(5), {}, /*with_consent=*/true};
+const DrainLimits kDrainLimits = {.lease = absl::Minutes(6),
+                                  .drain_deadline = absl::Seconds(30),
+                                  .maint_deadline = absl::Seconds(5),
+                                  .time = {},
+                                  .with_consent = true,
+                                  .stops_instance = true};
 constexpr int kMostUnknownOutcomes = 5;
 constexpr std::size_t kMostSteps = 200;
 

@@ -33,15 +33,31 @@ void NodeDrain::Begin(ChangeTurn* turn) {
   Enter(Phase::kTellDrain, turn->now);
 }
 
+RouteStep NodeDrain::LeasedStep(const ServerRef& server, AdminState state, const ChangeTurn& turn) const {
+  RouteStep step = SetServerStep(server, state, turn.book.id, turn.view);
+  *step.action.mutable_set_lb_server()->mutable_duration() = ToProto(began_ + limits_.lease - turn.now);
+  return step;
+}
+
 void NodeDrain::BeginList(AdminState state, ChangeTurn* turn) {
   std::vector<RouteStep> steps;
   for (const ServerRef& server : ServersOf(turn->view, node_)) {
     // Back from maint to drain would let clients in again.
     const bool further = server.fact != nullptr && server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
-    steps.push_back(
-        SetServerStep(server, further ? v1::LbServerFact::ADMIN_STATE_MAINT : state, turn->book.id, turn->view));
-    *steps.back().action.mutable_set_lb_server()->mutable_duration() = ToProto(began_ + limits_.lease - turn->now);
+    steps.push_back(LeasedStep(server, further ? v1::LbServerFact::ADMIN_STATE_MAINT : state, *turn));
   }
+  list_.emplace(std::move(steps), limits_.with_consent);
+}
+
+void NodeDrain::BeginClosing(ChangeTurn* turn) {
+  std::vector<RouteStep> steps;
+  for (const ServerRef& server : ServersOf(turn->view, node_)) {
+    if (!limits_.stops_instance || server.fact == nullptr || !KeepsClients(*server.fact)) continue;
+    steps.push_back(LeasedStep(server, v1::LbServerFact::ADMIN_STATE_MAINT, *turn));
+    steps.back().what = absl::StrCat(server.Name(), ": close its connections");
+    steps.back().action.mutable_set_lb_server()->set_closes_connections(true);
+  }
+  Enter(Phase::kTellClose, turn->now);
   list_.emplace(std::move(steps), limits_.with_consent);
 }
 
@@ -111,8 +127,13 @@ std::optional<absl::Status> NodeDrain::TakeOut(ChangeTurn* turn) {
       return TakeOut(turn);
     case Phase::kEmptying:
       if (!Wait(turn)) return std::nullopt;
-      Enter(Phase::kOut, turn->now);
-      return absl::OkStatus();
+      BeginClosing(turn);
+      return TakeOut(turn);
+    case Phase::kTellClose: {
+      const std::optional<absl::Status> told = list_->Step(turn);
+      if (told.has_value() && told->ok()) Enter(Phase::kOut, turn->now);
+      return told;
+    }
     default:
       return absl::OkStatus();
   }

@@ -25,6 +25,7 @@ struct DrainLimits {
   absl::Duration maint_deadline;  // for answers under way, and connections that are kept open
   DrainTime time;                 // given to people beside that
   bool with_consent = false;      // its operator has agreed to what stops there, also where nobody else serves
+  bool stops_instance = false;    // so servers that keep clients (drained_load.h) lose their connections in the end
 };
 
 // Its owner calls TakeOut, and then GiveBack, until they return a status.
@@ -55,12 +56,14 @@ class NodeDrain {
   std::optional<absl::Status> GiveBack(bool until_checked, ChangeTurn* turn);
 
  private:
-  enum class Phase { kNone, kTellDrain, kDraining, kTellMaint, kEmptying, kOut, kGiveBack };
+  enum class Phase { kNone, kTellDrain, kDraining, kTellMaint, kEmptying, kTellClose, kOut, kGiveBack };
   using AdminState = v1::LbServerFact::AdminState;
 
   void Enter(Phase phase, absl::Time now);
   void Begin(ChangeTurn* turn);
+  RouteStep LeasedStep(const ServerRef& server, AdminState state, const ChangeTurn& turn) const;
   void BeginList(AdminState state, ChangeTurn* turn);
+  void BeginClosing(ChangeTurn* turn);
   void BeginGiveBack(bool until_checked, ChangeTurn* turn);
   // While clients are given time to go, the last other server may: new clients have nowhere to go then.
   absl::Status CheckSomebodyServes(const ClusterView& view) const;

@@ -13,6 +13,10 @@ bool IsIdleFor(const v1::LbServerFact& server, absl::Duration idle) {
 
 }  // namespace
 
+bool KeepsClients(const v1::LbServerFact& server) {
+  return server.passes_connections_on() && server.current_sessions() > 0;
+}
+
 void DrainedLoad::Add(const v1::LbServerFact& server) {
   connections_ += server.current_sessions();
   if (time_.idle > absl::ZeroDuration() && !IsIdleFor(server, time_.idle)) is_visited_ = true;

@@ -19,6 +19,11 @@ struct DrainTime {
   bool is_given() const { return least > absl::ZeroDuration() || idle > absl::ZeroDuration(); }
 };
 
+// True for a server in mode tcp that still has connections. Its clients send further requests over them whatever its
+// state is, and a Jetty that is stopping answers those with 503. A client whose connection is closed first opens a new
+// one, to another node.
+bool KeepsClients(const v1::LbServerFact& server);
+
 // Of all of the node's servers.
 class DrainedLoad {
  public:

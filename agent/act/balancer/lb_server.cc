@@ -87,6 +87,15 @@ Task<bool> AwaitCheck(Tools& tools, std::string backend, std::string server, v1:
   co_return answer.ok() && absl::StripAsciiWhitespace(*answer).empty();
 }
 
+Task<absl::Status> CloseConnections(Tools& tools, std::string name) {
+  const absl::StatusOr<std::string> answer = co_await tools.AskHaproxy(absl::StrCat("shutdown sessions server ", name));
+  if (!answer.ok()) co_return answer.status();
+  // Nothing is said where it worked.
+  if (absl::StripAsciiWhitespace(*answer).empty()) co_return absl::OkStatus();
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("HAProxy did not close the connections to ", name, ": ", WhatItSaid(*answer)));
+}
+
 using AdminState = v1::LbServerFact::AdminState;
 
 // A lease whose end is this little before the one that is asked for keeps it: to arm another timer takes systemd longer
@@ -298,6 +307,10 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
   if (tools.clock().WallNow() >= end) co_return Refused("too late: the lease expired before the server could be set");
   const absl::Status set = co_await SetServerState(tools, act.backend(), act.server(), act.state());
   if (!set.ok()) co_return ResultOf(set);
+  if (act.closes_connections() && act.state() == v1::LbServerFact::ADMIN_STATE_MAINT && !is_check_port) {
+    const absl::Status closed = co_await CloseConnections(tools, NameOf(act));
+    if (!closed.ok()) co_return ResultOf(closed);
+  }
   v1::ActionResult done = DoneUntil(end);
   if (act.until_checked() && act.state() == v1::LbServerFact::ADMIN_STATE_DRAIN) {
     done.set_until_checked(co_await AwaitCheck(tools, act.backend(), act.server(), act.state()));

@@ -160,6 +160,19 @@ bool LeavesSomebody(const NodeVisit& visit, Turn* turn) {
   return false;
 }
 
+v1::Action HoldingAction(const std::string& node, const HeldServer& server, AdminState state, const Turn& turn) {
+  const std::string& taken_back = turn.op.spec.rollout().rolls_back();
+  v1::Action action;
+  v1::SetLbServer* const set = action.mutable_set_lb_server();
+  set->set_backend(server.backend);
+  set->set_server(server.server);
+  set->set_state(state);
+  set->set_lease_id(LbLeaseId(taken_back.empty() ? turn.op.id : taken_back, node, server.index));
+  *set->mutable_duration() = turn.op.spec.lease();
+  set->set_ends_in_silence(EndsInSilence(turn.op.spec) && !turn.op.is_stopped());
+  return action;
+}
+
 // Puts every server of the node into `state`. True when all are seen there; `load` is then what they still have to do.
 bool PutServers(const NodeVisit& visit, AdminState state, const std::string& verb, absl::Duration poll,
                 DrainedLoad* load, Turn* turn) {
@@ -200,7 +213,8 @@ bool PutServers(const NodeVisit& visit, AdminState state, const std::string& ver
 absl::Time ToldAt(const NodeVisit& visit, AdminState state, const Turn& turn) {
   absl::Time told = absl::InfinitePast();
   for (const IssuedAction& action : turn.op.actions) {
-    const bool is_it = action.node == visit.node && action.action.set_lb_server().state() == state;
+    const v1::SetLbServer& set = action.action.set_lb_server();
+    const bool is_it = action.node == visit.node && set.state() == state && !set.closes_connections();
     if (is_it) told = std::max(told, action.issued_at);
   }
   return told;
@@ -216,6 +230,27 @@ bool HasWaitedForConnections(const NodeVisit& visit, Turn* turn) {
       patience;
   turn->WakeAt(end);
   return turn->now >= end;
+}
+
+// True once no server of the node keeps clients (drained_load.h).
+bool CloseKeptConnections(const NodeVisit& visit, Turn* turn) {
+  bool all = true;
+  for (const HeldServer& server : ServersToHold(turn->op, turn->view, visit)) {
+    if (server.fact == nullptr || !KeepsClients(*server.fact) || IsHeldByOthers(turn->op, server)) continue;
+    const std::string purpose = PurposeOn(turn->op, visit.node, absl::StrCat("close-", LbName(server.index)));
+    const IssuedAction* const last = turn->op.LastAttempt(purpose);
+    // The answer is enough: `force-persist` lets new connections in at once.
+    const bool is_done = last != nullptr && last->Answered(v1::ActionResult::OUTCOME_DONE);
+    const Goal goal = turn->Pursue(purpose, server.lb->fresh.lb_servers, is_done,
+                                   absl::StrCat("close the connections to ", server.backend, "/", server.server));
+    if (goal == Goal::kGaveUp) return false;
+    all = all && goal == Goal::kMet;
+    if (goal != Goal::kIssue) continue;
+    v1::Action action = HoldingAction(visit.node, server, v1::LbServerFact::ADMIN_STATE_MAINT, *turn);
+    action.mutable_set_lb_server()->set_closes_connections(true);
+    turn->Act(server.host, visit.node, purpose, action, kLbActionTimeout);
+  }
+  return all;
 }
 
 bool Drain(const NodeVisit& visit, Turn* turn) {
@@ -246,7 +281,9 @@ bool Maintain(const NodeVisit& visit, Turn* turn) {
   AskForAll(turn->op.Since(visit, v1::NODE_STEP_MAINT), turn);
   if (visit.HasReached(v1::NODE_STEP_MAINT)) return true;
   if (turn->wrote() || !out) return false;
-  if (load.connections() == 0 || HasWaitedForConnections(visit, turn)) turn->Note(visit.node, v1::NODE_STEP_MAINT);
+  if (load.connections() == 0 || (HasWaitedForConnections(visit, turn) && CloseKeptConnections(visit, turn))) {
+    turn->Note(visit.node, v1::NODE_STEP_MAINT);
+  }
   return false;
 }
 
@@ -393,16 +430,8 @@ void CatchUp(const NodeVisit& visit, Turn* turn) {
 
 void HoldServer(const std::string& node, const HeldServer& server, const std::string& purpose, AdminState state,
                 Turn* turn, bool until_checked) {
-  const std::string& taken_back = turn->op.spec.rollout().rolls_back();
-  v1::Action action;
-  v1::SetLbServer* const set = action.mutable_set_lb_server();
-  set->set_backend(server.backend);
-  set->set_server(server.server);
-  set->set_state(state);
-  set->set_lease_id(LbLeaseId(taken_back.empty() ? turn->op.id : taken_back, node, server.index));
-  *set->mutable_duration() = turn->op.spec.lease();
-  set->set_until_checked(until_checked);
-  set->set_ends_in_silence(EndsInSilence(turn->op.spec) && !turn->op.is_stopped());
+  v1::Action action = HoldingAction(node, server, state, *turn);
+  action.mutable_set_lb_server()->set_until_checked(until_checked);
   turn->Act(server.host, node, purpose, action, kLbActionTimeout);
 }
 

@@ -281,6 +281,23 @@ TEST_F(LbServerTest, WhatHaproxyWasToldIsReadBack) {
   EXPECT_THAT(cluster_.timers, SizeIs(1));
 }
 
+TEST_F(LbServerTest, ConnectionsAreClosedOnlyInMaintAndWhenAskedFor) {
+  const auto closing = [](v1::Action action) {
+    action.mutable_set_lb_server()->set_closes_connections(true);
+    return action;
+  };
+  const auto closed = [this] {
+    return std::ranges::count(haproxy_->commands, "shutdown sessions server be_jetty/node-01");
+  };
+  EXPECT_THAT(Execute(closing(Drain())), IsDone());
+  EXPECT_THAT(Execute(Maint()), IsDone());
+  EXPECT_EQ(closed(), 0);
+  EXPECT_THAT(Execute(closing(Maint())), IsDone());
+  EXPECT_EQ(closed(), 1);
+  haproxy_->denies_set = true;
+  EXPECT_THAT(Execute(closing(Maint())), IsFailed("did not close the connections to be_jetty/node-01: Permission"));
+}
+
 TEST_F(LbServerTest, WhatAnOperatorsSocketNeedsIsSaid) {
   haproxy_->denies_set = true;
   EXPECT_THAT(Execute(Drain()), IsFailed("Permission denied; add 'level admin' to its 'stats socket'"));

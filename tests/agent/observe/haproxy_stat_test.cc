@@ -89,6 +89,17 @@ TEST(HaproxyStatTest, WhatACheckWasAnsweredMayHaveCommas) {
   EXPECT_EQ((*servers)[1].last_request_s(), 8);
 }
 
+TEST(HaproxyStatTest, ModeTcpPassesConnectionsOn) {
+  const auto servers = ParseShowStat(
+      "# pxname,svname,status,check_status,scur,stot,lastchg,type,mode\n"
+      "plain,node-01,UP,L7OK,3,1,9,2,http\n"
+      "secure,node-01,UP,L7OK,3,1,9,2,tcp\n");
+  ASSERT_TRUE(servers.ok()) << servers.status();
+  ASSERT_THAT(*servers, SizeIs(2));
+  EXPECT_FALSE((*servers)[0].passes_connections_on());
+  EXPECT_TRUE((*servers)[1].passes_connections_on());
+}
+
 TEST(HaproxyStatTest, ErrorsThatClientsFelt) {
   const auto servers = ParseShowStat(ClusterFixture("haproxy-show-stat-errors.csv"));
   ASSERT_TRUE(servers.ok()) << servers.status();

@@ -194,6 +194,25 @@ TEST(ApplyRunTest, SessionsAreWaitedForButNotForEver) {
   EXPECT_LE(cluster.took(), absl::Seconds(45));
 }
 
+TEST(ApplyRunTest, ConnectionsInModeTcpAreClosedBeforeTheInstanceStops) {
+  ScriptedCluster cluster;
+  AddDescribedClone(&cluster);
+  cluster.description().mutable_resources(0)->set_clone_max(2);
+  cluster.predict = [](const v1::Action&) { return StopsOn({"node-03"}); };
+  cluster.allow_disruption = true;
+  for (v1::LbServerFact& fact : *cluster.view().load_balancers.at("lb-01").report.mutable_lb_servers()) {
+    fact.set_current_sessions(3);
+    fact.set_passes_connections_on(true);
+  }
+  EXPECT_TRUE(cluster.Run().ok());
+  std::vector<std::string> acts;
+  for (const ScriptedCluster::Sent& sent : cluster.sent()) {
+    if (sent.action.set_lb_server().closes_connections()) acts.push_back(sent.action.set_lb_server().server());
+    if (sent.action.has_set_meta()) acts.push_back("stop");
+  }
+  EXPECT_THAT(acts, ElementsAre("node-03", "stop"));
+}
+
 TEST(ApplyRunTest, ACoordinatorThatDiesAtAnyActIsFollowedByOneThatCompletesIt) {
   for (const ScriptedCluster::Death death :
        {ScriptedCluster::Death::kBeforeSending, ScriptedCluster::Death::kBeforeTheAnswer}) {

@@ -89,6 +89,17 @@ std::vector<v1::JournalRecord> InMaint() {
   return records;
 }
 
+// The load balancer was told to close the connections after the time for them had passed.
+std::vector<v1::JournalRecord> Closing(bool is_answered) {
+  constexpr char kClose[] = "d-1/node-01/close-lb/7.1";
+  v1::Action action = ServerAction("node-01", v1::LbServerFact::ADMIN_STATE_MAINT);
+  action.mutable_set_lb_server()->set_closes_connections(true);
+  std::vector<v1::JournalRecord> records = InMaint();
+  records.push_back(Issued(kClose, "lb-01", "node-01", action, false, Noon() + absl::Seconds(35)));
+  if (is_answered) records.push_back(EndedWith(kClose, v1::ActionResult::OUTCOME_DONE));
+  return records;
+}
+
 std::vector<DecideCase> TakingOut() {
   const auto nothing = [](ClusterView*) {};
   const auto drained = [](ClusterView* v) { Put(v, v1::LbServerFact::ADMIN_STATE_DRAIN, 0); };
@@ -100,6 +111,10 @@ std::vector<DecideCase> TakingOut() {
     Dc(v)->mutable_instances(0)->add_nodes("node-01");
   };
   const auto still_busy = [](ClusterView* v) { Put(v, v1::LbServerFact::ADMIN_STATE_MAINT, 3); };
+  const auto keeps_clients = [still_busy](ClusterView* v) {
+    still_busy(v);
+    Server(v, "node-01")->set_passes_connections_on(true);
+  };
   return {
       {"takes_the_lock", {Began()}, nothing, kNow, "act d-1/lock/acquire/7.1 on node-02\n"},
       {"asks_no_agent_without_quorum",
@@ -337,6 +352,10 @@ std::vector<DecideCase> TakingOut() {
       {"puts_it_into_maint", Visiting(v1::NODE_STEP_MAINT), drained, kNow, "act d-1/node-01/maint-lb/7.1 on lb-01\n"},
       {"waits_for_requests_under_way", InMaint(), still_busy, absl::Seconds(11), ""},
       {"but_not_for_streams_that_stay_open", InMaint(), still_busy, absl::Seconds(36), "reach MAINT\n"},
+      {"connections_in_mode_tcp_get_their_time_too", InMaint(), keeps_clients, absl::Seconds(11), ""},
+      {"then_they_are_closed", InMaint(), keeps_clients, absl::Seconds(36), "act d-1/node-01/close-lb/7.1 on lb-01\n"},
+      {"jetty_stays_until_they_are", Closing(false), keeps_clients, absl::Seconds(36), ""},
+      {"new_ones_get_no_more_time", Closing(true), keeps_clients, absl::Seconds(36), "reach MAINT\n"},
       {"acts_through_the_dc", Visiting(v1::NODE_STEP_ACT), out, kNow, "act d-1/node-01/act/7.1 on node-02\n"},
       {"acts_through_the_dc_that_is_now", Visiting(v1::NODE_STEP_ACT),
        [out](ClusterView* v) {

@@ -91,6 +91,7 @@ std::string FakeHaproxy::Answer(const std::string& command) {
     }
     return rows + "\n";
   }
+  if (words[0] == "shutdown") return denies_set ? "Permission denied\n\n" : "\n";
   const std::vector<std::string> names = absl::StrSplit(words[2], '/');
   if (names[0] != "be_jetty") return "No such backend.\n\n";
   const auto server = servers.find(names[1]);
