@@ -181,7 +181,12 @@ absl::Status PendingSwitch::Disarm() const {
 
 absl::StatusOr<std::vector<v1::SwitchArchive>> PendingSwitches(const StagerPlaces& places) {
   std::vector<v1::SwitchArchive> pending;
-  for (const std::filesystem::path& entry : PathsIn(RecordsIn(places))) {
+  std::error_code error;
+  const std::vector<std::filesystem::path> entries = PathsIn(RecordsIn(places), &error);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return absl::UnavailableError(absl::StrCat("cannot read ", RecordsIn(places), ": ", error.message()));
+  }
+  for (const std::filesystem::path& entry : entries) {
     if (entry.extension() != ".json") continue;
     v1::SwitchRecord record;
     if (absl::Status read = ReadJsonFile(entry.string(), &record); !read.ok()) return read;

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "agent/act/fields.h"
@@ -43,7 +44,7 @@ absl::Status LeaseStore::Open() {
 
 absl::Status LeaseStore::Reload() {
   std::error_code error;
-  std::filesystem::directory_iterator files(directory_, error);
+  const std::vector<std::filesystem::path> paths = PathsIn(directory_, &error);
   if (error == std::errc::no_such_file_or_directory) {
     leases_.clear();
     return absl::NotFoundError(absl::StrCat(directory_, " does not exist: this host has armed no lease"));
@@ -51,8 +52,7 @@ absl::Status LeaseStore::Reload() {
   if (error) return absl::UnavailableError(absl::StrCat("cannot read ", directory_, ": ", error.message()));
   absl::Status first_problem;
   std::map<std::string, v1::LeaseRecord> found;
-  for (; files != std::filesystem::directory_iterator(); files.increment(error)) {
-    const std::filesystem::path path = files->path();
+  for (const std::filesystem::path& path : paths) {
     const std::string lease_id = path.stem().string();
     // Anything else is a file in the writing, or nothing of ours.
     if (path.extension().string() != kSuffix || !IsLeaseId(lease_id)) continue;

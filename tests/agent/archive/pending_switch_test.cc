@@ -73,6 +73,13 @@ TEST_F(PendingSwitchTest, WhatWasInterruptedIsCompletedBeforeTheUnitStarts) {
   EXPECT_THAT(*PendingSwitches(places_), IsEmpty());
 }
 
+TEST_F(PendingSwitchTest, RecordsThatCannotBeListedKeepTheUnitFromStarting) {
+  EXPECT_TRUE(Settle(places_, NoReload).ok()) << "there has been no switch yet";
+  std::filesystem::create_directories(places_.state_dir);
+  std::ofstream(places_.state_dir + "/switch") << "no folder";
+  EXPECT_EQ(Settle(places_, NoReload).code(), absl::StatusCode::kUnavailable);
+}
+
 TEST_F(PendingSwitchTest, WhatCannotBeCompletedKeepsTheUnitFromStarting) {
   ASSERT_TRUE(PendingSwitch(places_, "jetty9", NoReload).Arm(To(std::string(64, 'a'))).ok());
   EXPECT_FALSE(Settle(places_, NoReload).ok());
