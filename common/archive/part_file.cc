@@ -41,9 +41,11 @@ WriteCall SystemWrite() {
 absl::StatusOr<std::unique_ptr<PartFile>> PartFile::Open(const std::string& path, WriteCall write) {
   UniqueFd fd(open(path.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!fd.ok()) return DiskProblem("write", path, errno);
+  // The lock comes first: the file can grow until then.
+  const bool is_locked = flock(fd.get(), LOCK_EX | LOCK_NB) == 0;
   struct stat about;
   if (fstat(fd.get(), &about) < 0) return DiskProblem("look at", path, errno);
-  if (flock(fd.get(), LOCK_EX | LOCK_NB) < 0 || !IsStill(path, about)) {
+  if (!is_locked || !IsStill(path, about)) {
     return absl::AbortedError(absl::StrCat("somebody else is writing ", path, " just now; try again"));
   }
   if (!S_ISREG(about.st_mode)) {
