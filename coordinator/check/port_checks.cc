@@ -63,7 +63,7 @@ Seen OfPorts(const CheckInput& input, const v1::ResourceDescription& resource, c
     const auto port = FindBy(ports, &v1::PortFact::port, wanted);
     const Seen seen = port == nullptr ? NotSeen("not observed") : look(*port);
     texts.push_back(absl::StrCat("port ", wanted, ": ", seen.text));
-    if (good != v1::ANSWER_UNSPECIFIED && seen.good != v1::ANSWER_YES) good = seen.good;
+    if (good != v1::ANSWER_NO && seen.good != v1::ANSWER_YES) good = seen.good;
   }
   return {good, absl::StrJoin(texts, "; ")};
 }

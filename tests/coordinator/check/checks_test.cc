@@ -361,6 +361,12 @@ std::vector<Row> PortRows() {
          c.node(kTwo).report.mutable_ports(0)->clear_listeners();
        }, {kTwo}},
       {"ports.bound", kUnknown, "not observed", [](HealthyCluster& c) { c.node(kTwo).report.clear_ports(); }, {kTwo}},
+      {"ports.bound", kNo, "NOT bound", [](HealthyCluster& c) {
+         auto& ports = *c.described().mutable_ports();
+         ports.Add(8443);  // nobody has observed it
+         ports.SwapElements(0, ports.size() - 1);
+         c.node(kTwo).report.mutable_ports(0)->set_bound(kNo);
+       }},
       {"ports.bound", kUnknown, "no instance", [](HealthyCluster& c) {
          for (int i = 1; i <= 3; ++i) c.dc().mutable_instances(i)->set_role("Stopped");
        }},
