@@ -35,8 +35,8 @@ std::map<uint32_t, WaveCount> CountWaves(const v1::FleetOperation& operation) {
     WaveCount& wave = waves[part.wave()];
     ++wave.clusters;
     const bool passed = part.state() == v1::OPERATION_STATE_PASSED;
-    const bool settled = part.state() == v1::OPERATION_STATE_UNSPECIFIED || part.state() == v1::OPERATION_STATE_RUNNING;
-    ++wave.by_state[passed ? "PASSED" : settled ? PartCell(part).text : "FAILED"];
+    const bool waits = part.state() == v1::OPERATION_STATE_UNSPECIFIED;
+    ++wave.by_state[passed ? "PASSED" : waits ? PartCell(part).text : HasEnded(part.state()) ? "FAILED" : "running"];
   }
   return waves;
 }

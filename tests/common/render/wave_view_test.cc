@@ -25,5 +25,17 @@ TEST(WaveViewTest, AClusterWithNothingToGoBackToCountsAsPassedAndIsNamed) {
   EXPECT_THAT(text, testing::ContainsRegex("1 of 1 +1 +1 +0 +0 +0"));
 }
 
+TEST(WaveViewTest, AClusterHasNotFailedBeforeItsOperationHasEnded) {
+  v1::FleetOperation operation;
+  operation.set_waves(1);
+  for (const v1::OperationState state :
+       {v1::OPERATION_STATE_PAUSED, v1::OPERATION_STATE_RESTORING, v1::OPERATION_STATE_REFUSED}) {
+    v1::FleetPart& part = *operation.add_parts();
+    part.set_wave(1);
+    part.set_state(state);
+  }
+  EXPECT_THAT(RenderFleet(operation, false), testing::ContainsRegex("1 of 1 +3 +0 +1 +2 +0"));
+}
+
 }  // namespace
 }  // namespace jettyfleet
