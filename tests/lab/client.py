@@ -11,7 +11,7 @@ the URL's host.
     uploads, broken_uploads    bodies that are sent for --long seconds, and answered with their number of bytes
     sessions_lost      answers in which "count=N" was not above the one before: the session was lost, or an update of it
     longest_gap        seconds without a good page, the longest
-    first              what went wrong first, with the time
+    first              what went wrong first, with the time: ten of each kind
 """
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ class Totals:
             if what == "answers":
                 self._longest_gap = max(self._longest_gap, now - (self._good_at or now))
                 self._good_at = now
-            if wrong and len(self._first) < 10:
+            if wrong and self._counts[what] <= 10:
                 self._first.append(f"{time.strftime('%H:%M:%S')} {what}: {wrong}")
 
     def line(self) -> str:
