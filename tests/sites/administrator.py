@@ -107,7 +107,7 @@ class Administrator:
                 continue
             self._advice.add(command)
             host = "ops-01" if command.startswith("jettyfleet") else self._site.nodes[0]
-            waiting += advised(self.types(*shlex.split(command), host=host, limit=240).text)
+            waiting += advised(self.types(*shlex.split(command), host=host).text)
         return len(self._advice) > typed_before
 
 

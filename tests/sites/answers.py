@@ -14,6 +14,10 @@ class Answer:
     code: Optional[int]  # None: there was no end within the limit
     text: str
 
+    @property
+    def is_of_an_operation(self) -> bool:
+        return re.match(r"jettyfleet (rollout|drill) start\b", self.typed) is not None
+
     def __str__(self) -> str:
         ending = "no end" if self.code is None else f"exit {self.code}"
         return f"$ {self.typed}\n{self.text.rstrip()}\n({ending})\n"

@@ -63,6 +63,12 @@ def judge(seen: Seen) -> Verdict:
     return Verdict("wrong-failed" if seen.code == FAILED else "wrong-refused", seen.words)
 
 
+def judge_advised(code: Optional[int], words: str, left: str, harm: str) -> Verdict:
+    """Judges an operation that a message advised. The try after it shows whether it helped."""
+    verdict = judge(Seen(code, words, left=left, harm=harm))
+    return Verdict("right") if verdict.kind in ("wrong-failed", "wrong-refused") else verdict
+
+
 def misdone(
     site: Site, operation: Operation, serving: list[str], restarted: list[str], rebooted: list[str], no_task: list[str]
 ) -> str:

@@ -10,7 +10,7 @@ from answers import Answer, advised, true_causes, untrue
 from cluster_facts import configured
 from haproxy_file import haproxy_file
 from operations import OPERATIONS
-from rules import Seen, judge, misdone
+from rules import Seen, judge, judge_advised, misdone
 from site_model import Cause, Question
 
 NODES = {"node-01": "10.99.0.11", "node-02": "10.99.0.12", "node-03": "10.99.0.13"}
@@ -46,6 +46,19 @@ class SitesTest(unittest.TestCase):
         for seen, kind in CASES:
             with self.subTest(seen=seen):
                 self.assertEqual(judge(seen).kind, kind)
+
+    def test_an_advised_operation_may_harm_nobody_and_leave_nothing(self) -> None:
+        self.assertTrue(Answer("jettyfleet rollout start a --task firmware --node node-03", 0, "").is_of_an_operation)
+        self.assertFalse(Answer("jettyfleet check a", 0, "").is_of_an_operation)
+        for code, left, harm, kind in [
+            (0, "", "", "right"),
+            (4, "", "", "right"),
+            (0, "", "1 failed", "wrong-harm"),
+            (4, "", "1 failed", "wrong-harm"),
+            (1, "+ node-01: lease jettyfleet-ro-1.json", "", "wrong-left"),
+            (None, "", "", "wrong-endless"),
+        ]:
+            self.assertEqual(judge_advised(code, "", left, harm).kind, kind)
 
     def test_every_trait_says_what_it_is_and_excludes_others_that_there_are(self) -> None:
         every = traits.catalogue()

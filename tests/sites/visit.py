@@ -19,7 +19,7 @@ from answers import Answer, last_words, true_causes
 from lab_hosts import Follower, Lab
 from making import FIRST
 from operations import DONE, Operation
-from rules import PASSED, Seen, Verdict, judge, misdone
+from rules import PASSED, Seen, Verdict, judge, judge_advised, misdone
 from site_model import SETTINGS, Meanwhile, Site
 
 CLIENT = pathlib.Path(__file__).resolve().parent.parent / "lab/client.py"
@@ -145,10 +145,30 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
         verdict = judge(seen)
         # An advised command may show a cause to be true that no trait lists.
         is_refused = verdict.kind == "refused" or (verdict.kind == "wrong-refused" and not seen.restarted)
-        if not is_refused or len(remedied) == MOST_REMEDIES or not person.remedies(answer):
-            return dataclasses.replace(verdict, after=" | ".join(remedied))
+        if not is_refused or len(remedied) == MOST_REMEDIES:
+            break
+        before, typed = facts.read(lab, site), len(person.transcript)
+        if not person.remedies(answer):
+            break
         remedied.append(verdict.why)
         making.wait_until_served(lab, site, FIRST, 30 + site.application.start_seconds)
+        advised = [one for one in person.transcript[typed:] if one.is_of_an_operation]
+        if advised:
+            left = _left_by_jettyfleet(lab, site, before)
+            verdict = judge_advised(advised[-1].code, last_words(advised[-1]), left, clients.harmed())
+            if verdict.is_wrong:
+                break
+    return dataclasses.replace(verdict, after=" | ".join(remedied))
+
+
+def _left_by_jettyfleet(lab: Lab, site: Site, before: set[str]) -> str:
+    """What is new and bears jettyfleet's name, once there was time. A remedy is meant to change other things."""
+    end = time.monotonic() + BACK_S
+    while True:
+        left = sorted(line for line in facts.read(lab, site) - before if "jettyfleet" in line)
+        if not left or time.monotonic() > end:
+            return "; ".join(f"+ {line}" for line in left[:6])
+        time.sleep(3)
 
 
 def _one_try(
