@@ -65,7 +65,7 @@ def judge(seen: Seen) -> Verdict:
 
 def judge_advised(code: Optional[int], words: str, left: str, harm: str) -> Verdict:
     """Judges an operation that a message advised. The try after it shows whether it helped."""
-    verdict = judge(Seen(code, words, left=left, harm=harm))
+    verdict = judge(Seen(code, words, left=left, harm_after=harm))  # also if it failed
     return Verdict("right") if verdict.kind in ("wrong-failed", "wrong-refused") else verdict
 
 

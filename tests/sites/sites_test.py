@@ -54,6 +54,7 @@ class SitesTest(unittest.TestCase):
             (0, "", "", "right"),
             (4, "", "", "right"),
             (0, "", "1 failed", "wrong-harm"),
+            (1, "", "1 failed", "wrong-harm"),
             (4, "", "1 failed", "wrong-harm"),
             (1, "+ node-01: lease jettyfleet-ro-1.json", "", "wrong-left"),
             (None, "", "", "wrong-endless"),
