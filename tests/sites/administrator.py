@@ -7,7 +7,7 @@ import subprocess
 import archives
 import making
 import packages
-from answers import Answer, advised, true_causes, untrue
+from answers import Answer, advised, starts_an_operation, true_causes, untrue
 from lab_hosts import Lab
 from operations import DONE, TASK, Operation
 from rules import PASSED
@@ -107,7 +107,8 @@ class Administrator:
                 continue
             self._advice.add(command)
             host = "ops-01" if command.startswith("jettyfleet") else self._site.nodes[0]
-            waiting += advised(self.types(*shlex.split(command), host=host).text)
+            limit = LIMIT_S if starts_an_operation(command) else 240
+            waiting += advised(self.types(*shlex.split(command), host=host, limit=limit).text)
         return len(self._advice) > typed_before
 
 

@@ -14,10 +14,6 @@ class Answer:
     code: Optional[int]  # None: there was no end within the limit
     text: str
 
-    @property
-    def is_of_an_operation(self) -> bool:
-        return re.match(r"jettyfleet (rollout|drill) start\b", self.typed) is not None
-
     def __str__(self) -> str:
         ending = "no end" if self.code is None else f"exit {self.code}"
         return f"$ {self.typed}\n{self.text.rstrip()}\n({ending})\n"
@@ -26,6 +22,10 @@ class Answer:
 def advised(text: str) -> list[str]:
     found = re.findall(r"(?:'|run: )((?:pcs|jettyfleet|crm_\w+) [^'\n;]+)", text.replace("--why TEXT", "--why advised"))
     return [command for command in found if not re.search(r"\b[A-Z]{2,}\b|\.\.\.|<|…|--help|watch|show", command)]
+
+
+def starts_an_operation(command: str) -> bool:
+    return re.match(r"jettyfleet (rollout|drill) start\b", command) is not None
 
 
 def true_causes(causes: Sequence[Cause], answer: Answer) -> list[tuple[Cause, str]]:

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 
 import results
 import traits
-from answers import Answer, advised, true_causes, untrue
+from answers import Answer, advised, starts_an_operation, true_causes, untrue
 from cluster_facts import configured
 from haproxy_file import haproxy_file
 from operations import OPERATIONS
@@ -48,8 +48,8 @@ class SitesTest(unittest.TestCase):
                 self.assertEqual(judge(seen).kind, kind)
 
     def test_an_advised_operation_may_harm_nobody_and_leave_nothing(self) -> None:
-        self.assertTrue(Answer("jettyfleet rollout start a --task firmware --node node-03", 0, "").is_of_an_operation)
-        self.assertFalse(Answer("jettyfleet check a", 0, "").is_of_an_operation)
+        self.assertTrue(starts_an_operation("jettyfleet rollout start a --task firmware --node node-03"))
+        self.assertFalse(starts_an_operation("jettyfleet check a"))
         for code, left, harm, kind in [
             (0, "", "", "right"),
             (4, "", "", "right"),

@@ -15,7 +15,7 @@ import facts
 import making
 import packages
 from administrator import Administrator
-from answers import Answer, last_words, true_causes
+from answers import Answer, last_words, starts_an_operation, true_causes
 from lab_hosts import Follower, Lab
 from making import FIRST
 from operations import DONE, Operation
@@ -152,7 +152,7 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
             break
         remedied.append(verdict.why)
         making.wait_until_served(lab, site, FIRST, 30 + site.application.start_seconds)
-        advised = [one for one in person.transcript[typed:] if one.is_of_an_operation]
+        advised = [one for one in person.transcript[typed:] if starts_an_operation(one.typed)]
         if advised:
             left = _left_by_jettyfleet(lab, site, before)
             verdict = judge_advised(advised[-1].code, last_words(advised[-1]), left, clients.harmed())
