@@ -32,6 +32,7 @@ class Jetty:
     ini: list[str] = dataclasses.field(default_factory=list)
     archive: str = "webapps/counter.war"  # as the administrators name it; below the base, or absolute
     context: dict[str, str] = dataclasses.field(default_factory=dict)  # of the application, in a file of its own
+    copies: int = 1  # of the application; Jetty deploys one after the other, and binds its port after the last
     before_chown: list[str] = dataclasses.field(default_factory=list)
     after_chown: list[str] = dataclasses.field(default_factory=list)
     gone: list[str] = dataclasses.field(default_factory=list)  # takes off what the commands made outside the base
@@ -170,6 +171,10 @@ class Site:
     @property
     def runs_on(self) -> list[str]:
         return self.serving or self.nodes
+
+    @property
+    def start_seconds(self) -> int:
+        return self.jetty.copies * self.application.start_seconds
 
 
 Change = Callable[[Site], None]

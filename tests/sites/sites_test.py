@@ -79,6 +79,12 @@ class SitesTest(unittest.TestCase):
             site = traits.site_with(names, list(NODES), NODES)
             self.assertIn("server", haproxy_file(site))
 
+    def test_a_site_starts_as_slowly_as_its_applications_together(self) -> None:
+        slow, second = "start-takes-over-a-minute", "health-page-of-another-application"
+        for names, seconds in [([slow], 65), ([slow, second], 130), ([second], 0)]:
+            with self.subTest(names):
+                self.assertEqual(traits.site_with(names, list(NODES), NODES).start_seconds, seconds)
+
     def test_the_fewest_traits_that_still_fail(self) -> None:
         needed: list[set[str]] = [{"a"}, {"d"}, {"b", "e"}, set()]
         for culprits in needed:

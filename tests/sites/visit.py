@@ -90,7 +90,7 @@ def visit(lab: Lab, site: Site, operation: Operation, person: Administrator) -> 
             return Verdict("refused", cause) if cause else Verdict("wrong-apply", last_words(answer))
         if not site.made_by_hand:
             making.shell(lab, site.nodes[0], site.after_resource)
-        if not making.wait_until_served(lab, site, FIRST, 60 + site.application.start_seconds):
+        if not making.wait_until_served(lab, site, FIRST, 60 + site.start_seconds):
             return Verdict("wrong-apply", f"applied, and Jetty does not serve everywhere: {making.releases(lab, site)}")
         clients = clients or Clients(lab, site)
         time.sleep(QUIET_S)
@@ -151,7 +151,7 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
         if not person.remedies(answer):
             break
         remedied.append(verdict.why)
-        making.wait_until_served(lab, site, FIRST, 30 + site.application.start_seconds)
+        making.wait_until_served(lab, site, FIRST, 30 + site.start_seconds)
         advised = [one for one in person.transcript[typed:] if starts_an_operation(one.typed)]
         if advised:
             left = _left_by_jettyfleet(lab, site, before)

@@ -51,6 +51,7 @@ def health_page_of_another_application(site: Site) -> None:
     """Jetty goes on when the real application does not deploy, and the health page is another's (jetty.project#10505,
     enonic/xp#8574)."""
     site.jetty.before_chown.append("cp /run/first.war webapps/health.war")
+    site.jetty.copies += 1
     site.health.path, site.health.version, site.harm_of_bad_releases = "/health/health.jsp", "", True
 
 
