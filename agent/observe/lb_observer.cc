@@ -108,6 +108,7 @@ void LbObserver::TakeStat(absl::StatusOr<std::string> csv) {
 void LbObserver::TakeStates(std::vector<v1::LbServerFact> found, absl::StatusOr<std::string> text) {
   if (!text.ok()) return End(std::string(text.status().message()), {});
   if (const absl::Status read = ReadAdminStates(*text, &found); !read.ok()) return End(std::string(read.message()), {});
+  moved_.Add(absl::Now(), &found);
   if (const absl::Status added = AddEarlier(&found); !added.ok()) return End(std::string(added.message()), {});
   for (v1::LbServerFact& fact : found) {
     fact.set_server_state(ReadServerState(fact));

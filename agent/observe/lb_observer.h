@@ -19,6 +19,7 @@
 #include "agent/haproxy/check_headers.h"
 #include "agent/loop.h"
 #include "agent/observe/after_all.h"
+#include "agent/observe/moved_connections.h"
 #include "proto/observation.pb.h"
 #include "proto/session.pb.h"
 
@@ -86,6 +87,7 @@ class LbObserver {
   std::vector<v1::LbServerFact> servers_;
   std::set<std::pair<std::string, std::string>> passed_on_;  // backend and server
   ClientHistory clients_;
+  MovedConnections moved_;
   pid_t answering_ = 0;         // HAProxy's process
   CheckHeaders check_headers_;  // that it was started with
   std::vector<pid_t> earlier_;  // the others that there were when it first answered

@@ -86,6 +86,17 @@ TEST_F(LbObserverTest, OthersOfAWatchedBackendHaveNoNode) {
   EXPECT_EQ(observer_.servers()[1].error(), "");
 }
 
+TEST_F(LbObserverTest, ConnectionsCountAtTheAddressAtWhichTheyBegan) {
+  absl::StrReplaceAll({{"jetty,node-01,0,0,0,", "jetty,node-01,0,0,3,"}}, &haproxy_.answers["show stat"]);
+  observer_.SetWatched({Server("jetty", "node-02", "b")});
+  Read();
+  EXPECT_EQ(observer_.servers()[0].current_sessions(), 0u);
+  absl::StrReplaceAll({{"10.77.0.11", "10.77.0.12"}, {"10.77.0.12", "10.77.0.11"}},
+                      &haproxy_.answers["show servers state"]);
+  Read();
+  EXPECT_EQ(observer_.servers()[0].current_sessions(), 3u);
+}
+
 // One more backend of each answer, which is written as the first.
 void AddBackend(const std::string& name, const std::string& first_port, CannedHaproxy* haproxy) {
   for (const char* command : {"show stat", "show servers state"}) {
