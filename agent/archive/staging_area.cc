@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <set>
 #include <system_error>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "absl/time/clock.h"
 #include "common/archive/archive_content.h"
 #include "common/archive/archive_name.h"
@@ -30,6 +32,7 @@ constexpr char kPartSuffix[] = ".part";
 constexpr char kNext[] = "next";
 constexpr char kLock[] = "lock";
 constexpr char kStagedBy[] = "staged-by-";  // and a node; it holds the operation for which that node staged last
+constexpr char kBesideSuffix[] = ".new";    // of the file that ReplaceFile writes first
 constexpr std::size_t kLongestOperation = 256;
 constexpr char kDigests[] = "digests";
 constexpr std::size_t kCopiedAtOnce = 256 << 10;
@@ -165,17 +168,18 @@ absl::Status StagingArea::CheckIsOwn(const std::string& operation, const std::st
   const std::string own = absl::StrCat(kStagedBy, node);
   // First, so that of two that come at once one sees the other.
   if (absl::Status noted = ReplaceFile(At(own), operation); !noted.ok()) return Told(noted);
-  std::vector<std::string> others;
+  std::set<std::string> others;
   std::error_code error;
   for (const std::filesystem::path& entry : PathsIn(Reached(directory_.get()), &error)) {
     const std::string name = entry.filename().string();
     if (name == own || !absl::StartsWith(name, kStagedBy)) continue;
     const absl::StatusOr<std::string> staged_for = ReadSmallFile(At(name), kLongestOperation);
-    if (staged_for.ok() && *staged_for == operation) others.push_back(name.substr(std::strlen(kStagedBy)));
+    if (!staged_for.ok() || *staged_for != operation) continue;
+    // The other node may be writing its note at this moment.
+    others.emplace(absl::StripSuffix(absl::StripPrefix(name, kStagedBy), kBesideSuffix));
   }
   if (error) return Problem("list", "", error.value());
   if (others.empty()) return absl::OkStatus();
-  std::sort(others.begin(), others.end());
   return absl::FailedPreconditionError(
       absl::StrCat(std::filesystem::path(target_).parent_path().string(), " is one directory for ", node, " and ",
                    absl::StrJoin(others, ", "),

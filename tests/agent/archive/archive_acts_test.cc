@@ -215,6 +215,13 @@ TEST_F(ArchiveActsTest, ADirectoryOfSeveralNodesIsRefused) {
   EXPECT_THAT(Stage(new_), IsDone());
 }
 
+TEST_F(ArchiveActsTest, ANodeThatStagesAtTheSameMomentIsNamedRightly) {
+  staged_for_ = {"ro-1", "node-01"};
+  EXPECT_THAT(Stage(new_), IsDone());
+  WriteBytes((fs::path(StagedPath(new_)).parent_path() / "staged-by-node-03.new").string(), "ro-1");
+  EXPECT_THAT(Stage(new_), IsRefused("webapps is one directory for node-01 and node-03, so"));
+}
+
 TEST_F(ArchiveActsTest, TheFirstOneIsForAllToRead) {
   EXPECT_THAT(Stage(new_), IsDone());
   EXPECT_EQ(Mode(StagedPath(new_)), 0644u);
