@@ -115,9 +115,8 @@ def deployers_group(site: Site) -> None:
 @trait(only_for=RELEASES)
 def other_files_beside_the_archive(site: Site) -> None:
     """People keep the releases of before beside it, under names that Jetty does not deploy."""
-    site.jetty.before_chown.append(
-        "cp webapps/counter.war webapps/counter.war.bak; cp webapps/counter.war 'webapps/counter.war.2025-11-30'"
-    )
+    archive = site.jetty.archive
+    site.jetty.before_chown.append(f"cp {archive} {archive}.bak; cp {archive} {archive}.2025-11-30")
 
 
 @trait(only_for=RELEASES)
