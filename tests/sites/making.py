@@ -119,7 +119,7 @@ def make(lab: Lab, site: Site) -> bool:
         return True
     shell(lab, site.nodes[0], site.after_resource)
     # On a busy machine Pacemaker starts one after the other.
-    return wait_until_served(lab, site, FIRST, 120 + len(site.runs_on) * site.start_seconds)
+    return wait_until_served(lab, site, FIRST, 120 + len(site.runs_on) * site.application.start_seconds)
 
 
 def each(act: Callable[[str], None], hosts: list[str]) -> None:

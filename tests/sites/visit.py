@@ -90,7 +90,7 @@ def visit(lab: Lab, site: Site, operation: Operation, person: Administrator) -> 
             return Verdict("refused", cause) if cause else Verdict("wrong-apply", last_words(answer))
         if not site.made_by_hand:
             making.shell(lab, site.nodes[0], site.after_resource)
-        if not making.wait_until_served(lab, site, FIRST, 60 + site.start_seconds):
+        if not making.wait_until_served(lab, site, FIRST, 60 + site.application.start_seconds):
             return Verdict("wrong-apply", f"applied, and Jetty does not serve everywhere: {making.releases(lab, site)}")
         clients = clients or Clients(lab, site)
         time.sleep(QUIET_S)

@@ -23,7 +23,7 @@ def shutdown_hangs(site: Site) -> None:
     are over (pharos-host-upgrades#35)."""
     site.hangs = site.nodes[1]
     site.before_operation.append(Meanwhile(site.hangs, STUCK))
-    site.options += ["--task-limit", "1m", "--step-deadline", f"{60 + site.start_seconds}s"]
+    site.options += ["--task-limit", "1m", "--step-deadline", f"{60 + site.application.start_seconds}s"]
     site.jetty.gone.append("systemctl kill -s KILL stuck 2>/dev/null || true")
     site.true_causes.append(Cause(f"{site.hangs}.*after its reboot"))
     site.may_change.append("stuck.service")
