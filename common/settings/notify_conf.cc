@@ -91,8 +91,10 @@ std::vector<ConfKey> KeysOfSiteProgram(const ConfSection& section, FileDiagnosti
   for (const ConfEntry& entry : section.entries) {
     if (FindConfKey(keys, entry.key) == nullptr) keys.push_back(OptionKey(entry.key, ConfKey::Form::kForeignText));
     if (const std::string meant = CanonicalOption(entry.key); meant != entry.key) {
-      diagnostics->Warn(
-          entry.line, absl::StrCat("'", entry.key, "' is only passed on to your program; did you mean '", meant, "'?"));
+      diagnostics->Warn(entry.line,
+                        absl::StrCat("'", entry.key,
+                                     "' has no effect in jettyfleet and is only passed to your program; did you mean '",
+                                     meant, "'?"));
     }
   }
   return keys;

@@ -20,6 +20,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr std::size_t kMaxValueBytes = 1 << 20;
+constexpr std::size_t kMaxQuotedKeyBytes = 200;
 constexpr char kNotAnAssignment[] =
     "this is not a setting; write NAME=VALUE, with quotes around a value that has spaces";
 
@@ -31,7 +32,7 @@ std::string AssignmentError(const std::string& key, const std::string& text) {
     return "LOCK_WAIT must be a number of seconds, such as 600";
   if (key == "MANAGER" && !RE2::FullMatch(value, "|apt|dnf")) return "MANAGER must be apt or dnf";
   if (IsOsUpdateKey(key)) return "";
-  return absl::StrCat(key,
+  return absl::StrCat(key.substr(0, kMaxQuotedKeyBytes),
                       " is not a setting; use SECURITY_ONLY, LOCK_WAIT, MANAGER, HALF_CONFIGURED or a proxy variable");
 }
 

@@ -67,10 +67,10 @@ absl::StatusOr<Items> SplitValue(const ConfEntry& entry, Form form) {
 absl::StatusOr<std::string> CheckItem(const std::string& item, const ConfKey& key) {
   if (IsFreeForm(key.form)) return item;
   if (absl::StrContains(item, "{{") || absl::StrContains(item, "${")) {
-    return absl::InvalidArgumentError("contains an unexpanded variable; write the value itself");
+    return absl::InvalidArgumentError("contains an unexpanded variable; replace the variable with its value");
   }
   for (const char* const quote : {"“", "”", "„", "‘", "’"}) {
-    if (absl::StartsWith(item, quote)) return absl::InvalidArgumentError("has typographic quotes; use plain ones");
+    if (absl::StartsWith(item, quote)) return absl::InvalidArgumentError("has curly quotes; use straight quotes");
   }
   if (key.check == nullptr) return item;
   return key.check(item);
@@ -89,6 +89,15 @@ absl::StatusOr<Items> ReadValue(const ConfEntry& entry, const ConfKey& key) {
     item = *checked;
   }
   return items;
+}
+
+// Appending a line to a file without a final newline joins two settings, as in "state = /srv/fleetdebug = true".
+bool HoldsSecondSetting(const ConfEntry& entry, Form form, absl::Span<const ConfKey> keys) {
+  if (IsFreeForm(form) || QuotedConfValue(entry.text).has_value()) return false;
+  const absl::string_view text = WithoutConfComment(entry.text, CommentStartOf(form));
+  // Paths, URLs and labels may contain an equals sign, but not with a space before it.
+  return absl::c_any_of(keys,
+                        [text](const ConfKey& key) { return absl::StrContains(text, absl::StrCat(key.name, " =")); });
 }
 
 void WarnOfAmbiguousComment(const ConfEntry& entry, Form form, FileDiagnostics* diagnostics) {
@@ -131,6 +140,8 @@ ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const
     const ConfKey* const key = FindConfKey(keys, entry.key);
     if (key == nullptr) {
       diagnostics->Error(entry.line, UnknownKeyMessage(entry, keys));
+    } else if (HoldsSecondSetting(entry, key->form, keys)) {
+      diagnostics->Error(entry.line, "this line contains two settings; put each on its own line");
     } else if (const absl::StatusOr<Items> items = ReadValue(entry, *key); !items.ok()) {
       diagnostics->Error(entry.line, absl::StrCat("'", key->name, "' ", items.status().message()));
     } else {

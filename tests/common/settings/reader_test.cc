@@ -70,5 +70,11 @@ TEST(ConfReader, ErrorsNameTheLineButNoValue) {
   }
 }
 
+TEST(ConfReader, RefusesALineThatWasAppendedToAnother) {
+  EXPECT_THAT(Read(CoordinatorConfKeys(), "host = ops-01debug = true"), StartsWith("f:1: this line contains two"));
+  EXPECT_THAT(Read(AgentConfKeys(), "state = /aarchives-below = /b"), StartsWith("f:1: this line contains two"));
+  EXPECT_EQ(Read(AgentConfKeys(), "state = /srv/cluster=blue # not state = /a"), "state=/srv/cluster=blue");
+}
+
 }  // namespace
 }  // namespace jettyfleet
