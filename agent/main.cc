@@ -138,7 +138,9 @@ int ExamineThisHost(const Settings& settings, bool is_set_up) {
        .haproxy_socket = settings.haproxy_socket,
        // Without settings nobody has said where it is.
        .coordinators = is_set_up ? settings.coordinators : std::vector<std::string>(),
-       .pki = settings.pki},
+       .pki = settings.pki,
+       .node = settings.node,
+       .cluster = settings.cluster},
       RealHands(), SystemClock().WallNow());
   std::cout << RenderExamination(findings, isatty(STDOUT_FILENO) != 0) << std::flush;
   return std::any_of(findings.begin(), findings.end(),

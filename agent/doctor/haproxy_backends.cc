@@ -42,19 +42,19 @@ std::vector<HostFinding> ExamineBackends(const HaproxyConfiguration& configurati
   const std::string settings = absl::StrCat("'", absl::StrJoin(kPowerCutSettings, "', '"), "'");
   std::vector<HostFinding> findings;
   if (!breaking.empty()) {
-    findings.push_back({"HAProxy's tcp-ut", absl::StrCat("breaks uploads: ", absl::StrJoin(breaking, ", ")),
-                        HostFinding::kNote,
-                        absl::StrCat("an upload fails if the application does not read it within that time; remove "
-                                     "'tcp-ut', and protect Jetty's backends against a power cut with ",
-                                     settings)});
+    findings.push_back(
+        {"HAProxy's tcp-ut", absl::StrCat("breaks uploads: ", absl::StrJoin(breaking, ", ")), HostFinding::kNote,
+         absl::StrCat("an upload fails if the application stops reading it for longer than 'tcp-ut'. Remove 'tcp-ut'. "
+                      "To detect a node that has lost power, add these settings to Jetty's backends instead: ",
+                      settings)});
   }
   if (!waiting.empty()) {
-    findings.push_back({"HAProxy's backends",
-                        absl::StrCat("wait for a node that has lost power: ", absl::StrJoin(waiting, ", ")),
-                        HostFinding::kNote,
-                        absl::StrCat("clients get 504 after 'timeout server'; Jetty's backends prevent this, at the "
-                                     "cost of a connection for each request, with ",
-                                     settings)});
+    findings.push_back(
+        {"HAProxy's backends", absl::StrCat("wait for a node that has lost power: ", absl::StrJoin(waiting, ", ")),
+         HostFinding::kNote,
+         absl::StrCat("if a node loses power, its clients wait for 'timeout server' and then get 504. To prevent this, "
+                      "add these settings to Jetty's backends (each request then opens a new connection): ",
+                      settings)});
   }
   return findings;
 }

@@ -17,6 +17,7 @@
 #include "agent/haproxy/admin_socket.h"
 #include "agent/haproxy/configuration.h"
 #include "common/file.h"
+#include "common/identity.h"
 #include "common/render/text.h"
 #include "common/text.h"
 #include "common/tls/tls_files.h"
@@ -96,6 +97,11 @@ class Examination {
                HostFinding::Verdict without = HostFinding::kMissing) {
     const CommandOutput ran = hands_.run(argv);
     const bool is_there = !absl::IsNotFound(ran.status);
+    if (is_there && (!ran.status.ok() || ran.exit_code != 0)) {
+      Add(what, FirstLine(ran), HostFinding::kNote,
+          absl::StrCat("'", absl::StrJoin(argv, " "), "' failed; run it manually to see why"));
+      return true;
+    }
     Add(what, is_there ? FirstLine(ran) : "not installed", is_there ? HostFinding::kFine : without,
         is_there ? "" : Install(packages));
     return is_there;
@@ -143,7 +149,8 @@ class Examination {
     if (!version.status.ok()) {
       return Add(
           "HAProxy", "not installed here", HostFinding::kNote,
-          absl::StrCat("for another load balancer, set 'driver' in the description; otherwise ", Install("haproxy")));
+          absl::StrCat("if you use a different load balancer, set 'driver' in the description; otherwise run: ",
+                       Install("haproxy")));
     }
     Add("HAProxy", FirstLine(version));
     const HaproxyConfiguration main_file =
@@ -187,7 +194,7 @@ class Examination {
         : is_kept ? "synchronised"
                   : "not synchronised",
         is_kept ? HostFinding::kFine : HostFinding::kNote,
-        is_kept ? "" : absl::StrCat("leases could expire at the wrong time: ", Install("chrony")));
+        is_kept ? "" : absl::StrCat("leases need an accurate clock; set up NTP: ", Install("chrony")));
   }
 
   void Disk() {
@@ -198,7 +205,7 @@ class Examination {
     const bool is_enough = free >= kLeastFreeBytes;
     Add(absl::StrCat("space in ", folder), absl::StrCat(free >> 20, " MiB"),
         is_enough ? HostFinding::kFine : HostFinding::kMissing,
-        is_enough ? "" : absl::StrCat("free ", kLeastFreeBytes >> 20, " MiB there"));
+        is_enough ? "" : absl::StrCat("at least ", kLeastFreeBytes >> 20, " MiB must be free"));
   }
 
   void Certificate() {
@@ -218,18 +225,37 @@ class Examination {
         info->not_after < now_ + kSoon
             ? "renew it on the CA host: jettyfleet pki renew --dir /etc/jettyfleet/authority --out new"
             : "");
+    if (!options_.node.empty()) CompareNames(ParseIdentity(info->uri).value_or(Identity()));
+  }
+
+  // The coordinator refuses an agent whose settings name another host than its certificate does.
+  void CompareNames(const Identity& certified) {
+    const Identity configured = {.fleet = certified.fleet,
+                                 .role = options_.is_balancer ? Role::kLb : Role::kAgent,
+                                 .cluster = options_.is_balancer ? "" : options_.cluster,
+                                 .name = options_.node};
+    if (configured == certified) return;
+    const bool lacks_cluster = !options_.is_balancer && options_.cluster.empty();
+    Add("names in agent.conf", lacks_cluster ? "'cluster' is not set" : DescribeIdentity(configured),
+        HostFinding::kMissing,
+        absl::StrCat("the certificate is for ", DescribeIdentity(certified),
+                     "; correct 'node', 'cluster' or 'kind' in agent.conf, or install this host's own certificate"));
   }
 
   void Coordinator(const std::string& coordinator) {
-    const std::string why = hands_.reach(coordinator);
-    Add(absl::StrCat("coordinator ", coordinator), why.empty() ? "answers" : why,
-        why.empty() ? HostFinding::kFine : HostFinding::kMissing,
-        why.empty()
-            ? ""
-            : absl::StrCat("start it, and open its port on its host",
-                           is_red_hats_ ? ": firewall-cmd --permanent --add-service=jettyfleet-coordinator, then "
-                                          "firewall-cmd --reload"
-                                        : ""));
+    const std::string what = absl::StrCat("coordinator ", coordinator);
+    const absl::Status reached = hands_.reach(coordinator);
+    if (reached.ok()) return Add(what, "answers");
+    Add(what, std::string(reached.message()), HostFinding::kMissing, ConnectionAdvice(reached));
+  }
+
+  std::string ConnectionAdvice(const absl::Status& failure) const {
+    if (absl::IsInvalidArgument(failure)) return "set 'coordinator' in agent.conf to HOST:PORT, such as ops-01:7411";
+    if (absl::IsNotFound(failure)) return "correct 'coordinator' in agent.conf, or add the name to DNS or /etc/hosts";
+    return absl::StrCat(
+        "start it, and open the port in the coordinator host's firewall",
+        is_red_hats_ ? ": firewall-cmd --permanent --add-service=jettyfleet-coordinator, then firewall-cmd --reload"
+                     : "");
   }
 
   ExaminationOptions options_;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "agent/sockets/java_processes.h"
 #include "common/run_command.h"
@@ -26,6 +27,9 @@ struct ExaminationOptions {
   std::string haproxy_socket;             // empty: the one that HAProxy's configuration names
   std::vector<std::string> coordinators;  // HOST:PORT; empty: none is known yet
   std::string pki;                        // folder
+  // These are the names in agent.conf. Both are empty before the host has joined.
+  std::string node;
+  std::string cluster;
   std::string haproxy_configuration = "/etc/haproxy/haproxy.cfg";
   std::string os_release = "/etc/os-release";
 };
@@ -33,8 +37,8 @@ struct ExaminationOptions {
 // How the host is looked at; tests stand in for it.
 struct HostHands {
   std::function<CommandOutput(const std::vector<std::string>& argv)> run;
-  // Why nobody answers there; empty: somebody does.
-  std::function<std::string(const std::string& host_and_port)> reach;
+  // Tries to connect. Returns NotFound if the host's name cannot be resolved.
+  std::function<absl::Status(const std::string& host_and_port)> reach;
   // What HAProxy says to a command; empty with `error` set: it does not answer.
   std::function<std::string(const std::string& socket, const std::string& command, std::string* error)> ask_haproxy;
   // Returns the units whose JVM listens on a port.

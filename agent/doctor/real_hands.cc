@@ -25,25 +25,25 @@ void SetPatience(const UniqueFd& fd) {
   setsockopt(fd.get(), SOL_SOCKET, SO_RCVTIMEO, &kPatience, sizeof kPatience);
 }
 
-std::string Reach(const std::string& host_and_port) {
+absl::Status Reach(const std::string& host_and_port) {
   const std::string::size_type colon = host_and_port.rfind(':');
-  if (colon == std::string::npos) return "it has no port";
+  if (colon == std::string::npos) return absl::InvalidArgumentError("the address has no port");
   std::string host = host_and_port.substr(0, colon);
   if (host.size() > 2 && host.front() == '[') host = host.substr(1, host.size() - 2);
   addrinfo wanted = {};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* found = nullptr;
   const int code = getaddrinfo(host.c_str(), host_and_port.substr(colon + 1).c_str(), &wanted, &found);
-  if (code != 0) return gai_strerror(code);
+  if (code != 0) return absl::NotFoundError(gai_strerror(code));
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, freeaddrinfo);
   int error = 0;
   for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
     const UniqueFd fd(socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
     SetPatience(fd);
-    if (connect(fd.get(), address->ai_addr, address->ai_addrlen) == 0) return "";
+    if (connect(fd.get(), address->ai_addr, address->ai_addrlen) == 0) return absl::OkStatus();
     error = errno;
   }
-  return error == EINPROGRESS ? "no answer within 3 s" : std::strerror(error);
+  return absl::UnavailableError(error == EINPROGRESS ? "no response within 3 s" : std::strerror(error));
 }
 
 std::string AskHaproxy(const std::string& path, const std::string& command, std::string* error) {

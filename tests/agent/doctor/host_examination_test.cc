@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/haproxy/power_cut.h"
+#include "common/pki/authority.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
@@ -37,7 +38,8 @@ class HostExaminationTest : public testing::Test {
     };
     hands_.java_listeners = [this] { return java_; };
     hands_.reach = [](const std::string& coordinator) {
-      return coordinator == "ops-01:7411" ? "" : "Connection refused";
+      if (coordinator == "typo:7411") return absl::NotFoundError("Name or service not known");
+      return coordinator == "ops-01:7411" ? absl::OkStatus() : absl::UnavailableError("Connection refused");
     };
     hands_.ask_haproxy = [this](const std::string& socket, const std::string&, std::string*) {
       return levels_[socket];
@@ -128,7 +130,7 @@ TEST_F(HostExaminationTest, ABackendWhoseUserTimeoutBreaksUploadsIsNamed) {
          "backend earlier\n  server a 10.0.0.1:80\n  server b 10.0.0.2:80 tcp-ut 2500ms\n"
          "backend patient\n  server a 10.0.0.1:80 tcp-ut 1m\n";
   EXPECT_THAT(Examined(), ContainsRegex("breaks uploads: earlier +note"));
-  EXPECT_THAT(Examined(), HasSubstr("remove 'tcp-ut'"));
+  EXPECT_THAT(Examined(), HasSubstr("Remove 'tcp-ut'"));
 }
 
 TEST_F(HostExaminationTest, AnApplicationIsFoundByItsJvm) {
@@ -136,6 +138,40 @@ TEST_F(HostExaminationTest, AnApplicationIsFoundByItsJvm) {
   EXPECT_THAT(Examined(), ContainsRegex("application units +none +MISSING"));
   java_["wiremock.service"].emplace_back().set_port(9090);
   EXPECT_THAT(Examined(), ContainsRegex("application units +wiremock .port 9090. +ok"));
+}
+
+TEST_F(HostExaminationTest, AWrongAddressIsNotBlamedOnTheFirewall) {
+  options_.coordinators = {"typo:7411"};
+  EXPECT_THAT(Examined(), HasSubstr("coordinator typo:7411: correct 'coordinator' in agent.conf"));
+  options_.coordinators = {"localhost"};
+  hands_.reach = RealHands().reach;
+  EXPECT_THAT(Examined(), HasSubstr("coordinator localhost: set 'coordinator' in agent.conf to HOST:PORT"));
+}
+
+TEST_F(HostExaminationTest, AProgramThatHangsIsNotOk) {
+  hands_.run = [](const std::vector<std::string>&) {
+    CommandOutput output;
+    output.status = absl::DeadlineExceededError("timed out");
+    return output;
+  };
+  EXPECT_THAT(Examined(), ContainsRegex("pcs +timed out +note"));
+}
+
+TEST_F(HostExaminationTest, SettingsAreComparedWithTheCertificate) {
+  const Validity validity = *ValidForDays(absl::FromUnixSeconds(1'800'000'000), 100);
+  const CertifiedKey authority = *MakeAuthority("prod", validity);
+  const CertifiedKey issued =
+      *IssueCertificate(authority, {"prod", Role::kAgent, "blue", "node-01"}, TlsUse::kClientOnly, validity);
+  options_.pki = directory_ / ".";
+  std::ofstream(directory_ / "ca.pem") << authority.certificate_pem;
+  std::ofstream(directory_ / "cert.pem") << issued.certificate_pem;
+  std::ofstream(directory_ / "key.pem") << issued.key_pem;
+  options_.node = "node-01";
+  EXPECT_THAT(Examined(), ContainsRegex("'cluster' is not set +MISSING"));
+  options_.cluster = "blue";
+  EXPECT_THAT(Examined(), Not(HasSubstr("names in agent.conf")));
+  options_.node = "node-02";
+  EXPECT_THAT(Examined(), HasSubstr("the certificate is for agent node-01 of cluster blue"));
 }
 
 }  // namespace
