@@ -28,6 +28,21 @@ void CheckNodesOfServers(const v1::ClusterDescription& description, const Cluste
   }
 }
 
+// If the description lists its nodes, its validation has refused this already.
+void WarnOfNodesWithoutServer(const v1::ClusterDescription& description, const v1::ResourceDescription& resource,
+                              const ClusterView& view, Plan* plan) {
+  for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
+    if (balancer.resource() != resource.name() || balancer.check_port() != 0) continue;
+    for (const std::string& node : AllowedNodes(description, resource, view)) {
+      if (balancer.servers().contains(node)) continue;
+      plan->remarks.push_back(absl::StrCat(resource.name(), " on ", node,
+                                           " cannot be drained, because the description "
+                                           "gives that node no server on load balancer ",
+                                           balancer.host(), "; add ", node, " to 'servers'"));
+    }
+  }
+}
+
 void CheckTaskOfSchedule(const v1::ScheduleDescription& schedule, int index, const ClusterView& view,
                          const TasksByNode& tasks, Plan* plan) {
   const std::string& task = schedule.task().name();
@@ -68,6 +83,9 @@ void CheckTaskOfSchedule(const v1::ScheduleDescription& schedule, int index, con
 Plan CheckNamesExist(const v1::ClusterDescription& description, const ClusterView& view, const TasksByNode& tasks) {
   Plan plan;
   CheckNodesOfServers(description, view, &plan);
+  for (const v1::ResourceDescription& resource : description.resources()) {
+    WarnOfNodesWithoutServer(description, resource, view, &plan);
+  }
   for (int i = 0; i < description.schedules_size() && plan.refused.empty(); ++i) {
     if (description.schedules(i).has_task()) CheckTaskOfSchedule(description.schedules(i), i, view, tasks, &plan);
   }

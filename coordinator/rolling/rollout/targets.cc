@@ -3,6 +3,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
@@ -29,9 +30,11 @@ absl::StatusOr<std::set<std::string>> NodesToVisit(const v1::DrillSpec& spec, co
   }
   for (const std::string& node : wanted) {
     if (there.count(node) > 0) continue;
+    const bool is_member =
+        absl::c_any_of(fact.nodes(), [&node](const v1::ClusterNodeFact& member) { return member.name() == node; });
     return absl::FailedPreconditionError(
-        HasTask(spec) ? absl::StrCat("node ", node, " is not a member of the cluster")
-                      : absl::StrCat("node ", node, " has no started instance of ", resource.name()));
+        is_member ? absl::StrCat("node ", node, " has no started instance of ", resource.name())
+                  : absl::StrCat("node ", node, " is not a member of the cluster"));
   }
   if (there.empty()) {
     return absl::FailedPreconditionError(absl::StrCat("no node has a started instance of ", resource.name()));

@@ -47,5 +47,13 @@ TEST_F(UnknownNamesTest, NodesThatLackTheTaskOrDoNotAnswerAreNamed) {
   EXPECT_EQ(Check({{"node-01", std::nullopt}}).refused, "");
 }
 
+TEST_F(UnknownNamesTest, NodeWithoutAServerGetsAWarning) {
+  wanted_.clear_nodes();
+  EXPECT_THAT(Check({}).remarks, ElementsAre());
+  wanted_.mutable_load_balancers(0)->mutable_servers()->erase("node-03");
+  EXPECT_THAT(Check({}).remarks, ElementsAre(HasSubstr("on node-03 cannot be drained")));
+  EXPECT_EQ(Check({}).refused, "");
+}
+
 }  // namespace
 }  // namespace jettyfleet
