@@ -23,7 +23,7 @@ std::string NotUtf8(const std::vector<std::string>& arguments) {
     } else if (i > 0 && absl::StartsWith(arguments[i - 1], "-") && FindInvalidUtf8(arguments[i - 1]) == name.npos) {
       name = arguments[i - 1];
     }
-    return absl::StrCat(name, ": its text is not UTF-8 (byte 0x", absl::Hex(argument[wrong] & 0xff),
+    return absl::StrCat(name, ": the value is not UTF-8 (byte 0x", absl::Hex(argument[wrong] & 0xff),
                         "); set the terminal to UTF-8, or use only ASCII characters");
   }
   return "";

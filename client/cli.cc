@@ -107,7 +107,9 @@ class CommandLine {
       return FailUsage(console_, "-o junit is supported only by check, drill show and rollout show");
     }
     if (settings_.output == Output::kHtml && !is_one(html_)) {
-      return FailUsage(console_, "-o html is supported only by report and drill report, which also accepts rollouts");
+      return FailUsage(
+          console_,
+          "-o html is supported only by 'report' and 'drill report'; for a rollout, pass its id to 'drill report'");
     }
     // Monitoring shows what is on standard output.
     const Console both{console_.out, console_.out};
@@ -198,8 +200,8 @@ class CommandLine {
       console_.out << std::flush;
       return kExitYes;
     };
-    CLI::App* const complete = AddLocal(app_, "complete", "Print what may come next on a command line", run)->group("");
-    complete->add_option("words", words_, "What was typed, the last word being incomplete");
+    CLI::App* const complete = AddLocal(app_, "complete", "Print shell completions for a command line", run)->group("");
+    complete->add_option("words", words_, "The words typed so far; the last word is the one to complete");
   }
 
   // Nobody who presses a key wants to wait, or to read an error.
@@ -219,7 +221,7 @@ class CommandLine {
                     "The coordinator's HOST:PORT; a comma-separated list is tried in order")
         ->capture_default_str();
     app_.add_option("--certs", settings_.certs, "Directory with ca.pem, cert.pem and key.pem")->capture_default_str();
-    app_.add_flag("--insecure", settings_.insecure, "Connect without TLS; only to loopback addresses");
+    app_.add_flag("--insecure", settings_.insecure, "Connect without TLS (loopback addresses only)");
     const Choices<Output> outputs = {{"text", Output::kTable},
                                      {"table", Output::kTable},
                                      {"json", Output::kJson},
@@ -295,11 +297,12 @@ class CommandLine {
 
   void AddReadCommands() {
     CLI::App* const status = AddAboutCluster(
-        app_, "status", "Show a cluster node by node; without CLUSTER, the ten least healthy clusters", RunStatus);
+        app_, "status",
+        "Show the state of each node in a cluster; without CLUSTER, show the ten least healthy clusters", RunStatus);
     status->add_flag("--plugin", given_.as_plugin,
                      "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
     AddSelector(Add(app_, "clusters", "List all clusters, one per line", RunClusters));
-    AddAboutCluster(app_, "discover", "Show the Jetty units and the cluster resources that exist", RunDiscover);
+    AddAboutCluster(app_, "discover", "Show the existing Jetty units and Pacemaker resources", RunDiscover);
     AddAboutCluster(app_, "verify", "Verify on every node that the cluster is serving and matches its description",
                     RunVerify);
     CLI::App* const events =
@@ -307,7 +310,7 @@ class CommandLine {
     events->add_flag("--follow", given_.events.follow, "Keep printing new events");
     events->add_option_function<std::string>(
         "--since", [this](const std::string& text) { SetEventsSince(text); },
-        "Only events since a UTC date or time ('2027-01-07 08:00'), or this long ago (2h, 2d)");
+        "Only events since this time: a UTC date or time ('2027-01-07 08:00'), or a duration before now (2h, 2d)");
     events
         ->add_option("--last", given_.events.last,
                      "Show only this many of the most recent events (default on a terminal: 50)")
@@ -320,15 +323,15 @@ class CommandLine {
         AddFamily(app_, "evidence", "Show thread dumps and other diagnostics of instances that stopped responding");
     AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList);
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
-    shown->add_option("id", given_.id, "Its id, as shown by evidence list")->required();
-    CLI::App* const year =
-        Add(app_, "report", "Print what was drilled, patched and rolled out in a period, for audits", RunYear);
+    shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
+    CLI::App* const year = Add(
+        app_, "report", "Print a report for auditors on the drills, patch nights and rollouts in a period", RunYear);
     year->add_option("--since", given_.since, "First day: a date (2026-01-01), or how long ago (90d)")->required();
     year->add_option("--until", given_.until, "Last day (default: today)");
     html_.push_back(year);
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
     CLI::App* const test = Add(access, "test", "Show what a user may do on each cluster", RunAccessTest);
-    test->add_option("name", given_.name, "The name of their certificate (default: your own)");
+    test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");
     Add(app_, "ui", "Print a sign-in link for the web interface", RunPage);
   }
 
@@ -360,7 +363,7 @@ class CommandLine {
         AddAboutCluster(app_, "check", "Check a cluster's nodes for problems that would break a failover", RunCheck);
     CheckArguments& given = given_.check;
     check->add_flag("--all", given.all, "Also list what passed");
-    check->add_option("--only", given.only, "One area (ports) or check (ports.bound)");
+    check->add_option("--only", given.only, "Only this area (such as ports) or this check (such as ports.bound)");
     check->add_flag("--diff", given.diff, "Show how configuration files differ between nodes, with secrets masked");
     check->add_flag("--rehash", given.rehash, "Read every file again instead of trusting its size and timestamps");
     CLI::Option* const watch = check->add_flag("--watch", given.watch, "Repeat the checks and print only changes");
@@ -390,22 +393,27 @@ class CommandLine {
     AddDescription(plan);
     plan->add_flag("--exit-code", given_.tells_changes, "Exit with 5 if the cluster or its description would change");
     CLI::App* const describe =
-        AddAboutCluster(app_, "describe", "Write a description file from a cluster as it is now", RunDescribe);
+        AddAboutCluster(app_, "describe", "Generate a description from a cluster's current configuration", RunDescribe);
     CLI::Option* const files =
         describe->add_flag("--configuration", given_.with_configuration,
                            "Export a node's Jetty configuration files instead, including passwords");
-    CLI::Option* const out = describe->add_option("--out", given_.out, "New directory for these files");
+    CLI::Option* const out = describe->add_option(
+        "--out", given_.out, "With --configuration: the directory to create for the exported files");
     out->needs(files);
     files->needs(out);
-    describe->add_option("--node", given_.node, "Node to read them from (default: any)")->needs(files);
-    describe->add_option("--resource", given_.resource, "Resource, if several are described")->needs(files);
+    describe->add_option("--node", given_.node, "With --configuration: the node to export from (default: any)")
+        ->needs(files);
+    describe
+        ->add_option("--resource", given_.resource,
+                     "With --configuration: the resource, if the description has several")
+        ->needs(files);
     CLI::Option* const stored = describe->add_flag(
         "--stored", given_.stored, "Print the stored description instead of the cluster's current state");
     stored->excludes(files);
     CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
     AddDescription(apply);
     apply->add_flag("--allow-disruption", given_.allow_disruption,
-                    "Also run steps that stop a running instance; its node is drained first");
+                    "Also run steps that stop a running instance; the affected node is drained first");
     AddWhy(apply, false);
   }
 
@@ -415,28 +423,31 @@ class CommandLine {
             RunAbort);
     abort->add_option("id", given_.id, "The operation's id, as shown by status")->required();
     AddWhy(abort, true);
-    CLI::App* const restore =
-        AddAboutCluster(app_, "restore", "End every ban, standby, drain and fault that jettyfleet has set", RunRestore);
+    CLI::App* const restore = AddAboutCluster(
+        app_, "restore", "Undo every ban, standby, drain and fault that jettyfleet has set", RunRestore);
     AddWhy(restore, false);
     CLI::App* const takeover = AddAboutCluster(
-        app_, "takeover", "Take over a cluster whose coordinator is permanently lost: restore it and remove the lock",
+        app_, "takeover",
+        "Take over a cluster whose coordinator is permanently lost: run 'restore' and remove the cluster lock",
         RunRestoreAndUnlock);
     AddWhy(takeover, true);
   }
 
   void AddNode() {
-    CLI::App& node = AddFamily(app_, "node", "Take a node or a redundant load balancer out of service, or return it");
+    CLI::App& node =
+        AddFamily(app_, "node", "Take a node or a redundant load balancer out of service, or return it to service");
     CLI::App* const out = AddAboutNode(
-        node, "out", "Drain a node and stop the cluster on it, so that it may be switched off, until 'node back'",
+        node, "out", "Drain a node and stop its cluster services so that you can power it off; undo with 'node back'",
         RunNodeOut);
     AddDurationOption(
         *out, "--for", "Expected duration of the work, such as 4h; the node's alerts are silenced for this long",
         [this](absl::Duration time) { given_.out_for = time; }, BareNumber::kRefused)
         ->required();
     AddWait(out);
-    AddAboutNode(node, "back", "Return a node to service after 'node out' or a quarantine, and wait until it serves",
-                 RunNodeBack, /*needs_why=*/false)
-        ->add_flag("--skip-smoke-test", given_.skip_smoke_test, "Return it to service without a smoke test");
+    AddAboutNode(node, "back",
+                 "Return a node to service after 'node out' or a quarantine, and wait until it is serving", RunNodeBack,
+                 /*needs_why=*/false)
+        ->add_flag("--skip-smoke-test", given_.skip_smoke_test, "Return the node to service without a smoke test");
   }
 
   void AddDrill() {
@@ -464,7 +475,7 @@ class CommandLine {
     AddDetach(start);
     AddWait(start);
     start->add_flag("--dry-run", given_.dry_run,
-                    "Show the order, the gate and Pacemaker's predicted reaction; change nothing");
+                    "Show the node order, gate results and Pacemaker's predicted actions, without changing anything");
   }
 
   void AddSchedule() {
@@ -477,7 +488,8 @@ class CommandLine {
     };
     AddAboutCluster(schedule, "list", "Show when each schedule's next drill begins, and anything that blocks it",
                     RunScheduleList, only);
-    add("history", "Show the result of each scheduled drill, and why one was missed", RunScheduleHistory, only);
+    add("history", "Show the result of each scheduled drill, and the reason for any missed drill", RunScheduleHistory,
+        only);
     CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause, only);
     pause->add_option("--until", given_.until,
                       "End of the pause: a date, a time ('2027-01-07 08:00') or a duration (36h) (default: until "
@@ -533,7 +545,10 @@ class CommandLine {
   }
 
   void AddRouteShift(CLI::App* shift) {
-    shift->add_option("nodes", given_.nodes, "The nodes, taken out of service by route drain")->required();
+    shift
+        ->add_option("nodes", given_.nodes,
+                     "The nodes to return to service; they must have been drained with 'route drain'")
+        ->required();
     AddClusterOption(shift);
     shift
         ->add_option("--steps", given_.route.steps,
@@ -550,36 +565,40 @@ class CommandLine {
 
   void AddArchive() {
     CLI::App& archive =
-        AddFamily(app_, "archive", "Store, list and remove archives (files and trees) and configurations for rollouts");
+        AddFamily(app_, "archive", "Store, list and remove the archives and configurations that rollouts deploy");
     CLI::App* const push =
-        Add(archive, "push", "Upload an archive, or a folder with a configuration, to the coordinator", RunArchivePush);
-    push->add_option("file", given_.file, "The archive, such as app.war or app.tgz, or the folder")->required();
+        Add(archive, "push", "Upload an archive, or a directory of configuration files, to the coordinator",
+            RunArchivePush);
+    push->add_option("file", given_.file, "The archive, such as app.war or app.tgz, or the configuration directory")
+        ->required();
     push->add_option_function<std::string>(
             "--kind",
             [this](const std::string& kind) {
               given_.release_kind = kind == "tree" ? v1::RELEASE_KIND_TREE : v1::RELEASE_KIND_FILE;
             },
-            "file: deploy it as is, unchecked; tree: unpack it (default: detected from its content and name)")
+            "How to deploy the archive. file: copy it as is, without checking its format; tree: unpack it into a "
+            "directory (default: detected from its content and name)")
         ->check(CLI::IsMember({"file", "tree"}));
     push->add_option("--name", given_.name, "The archive's name, such as app")->required();
-    push->add_option("--version", given_.version, "Its version, such as 1.4.2; a stored version cannot be changed")
+    push->add_option("--version", given_.version, "The version, such as 1.4.2; a stored version cannot be changed")
         ->required();
     push->add_option("--why", given_.why, "The reason, shown by archive list");
     push->add_flag("--cannot-go-back", given_.cannot_go_back,
-                   "This version cannot be rolled back, for example because it migrates the database; by default, a "
-                   "failed rollout pauses instead");
+                   "Declare that this version cannot be rolled back, for example because it migrates the database. By "
+                   "default, a failed rollout then pauses instead of rolling back");
     CLI::App* const list = Add(archive, "list", "List the stored archives and their versions", RunArchiveList);
     list->add_option("name", given_.name, "Only archives of this name");
     CLI::App* const remove =
         Add(archive, "remove", "Remove one version of an archive, unless an operation needs it", RunArchiveRemove);
-    remove->add_option("name", given_.name, "Its name")->required();
-    remove->add_option("version", given_.version, "Its version")->required();
+    remove->add_option("name", given_.name, "The archive's name")->required();
+    remove->add_option("version", given_.version, "The version to remove")->required();
     remove->add_option("--why", given_.why, "The reason, for the coordinator's log");
   }
 
   void AddRollout() {
     CLI::App& rollout = AddFamily(app_, "rollout", "Deploy an archive to every node, one node at a time");
-    AddRolloutStart(AddAboutCluster(rollout, "plan", "Show the order of nodes; change nothing", RunRolloutPlan));
+    AddRolloutStart(AddAboutCluster(
+        rollout, "plan", "Show the order in which nodes would be updated, without changing anything", RunRolloutPlan));
     CLI::App* const start = AddAboutCluster(rollout, "start", "Start a rollout and follow it", RunRolloutStart);
     AddRolloutStart(start);
     AddWhy(start, false);
@@ -591,7 +610,8 @@ class CommandLine {
     AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
     AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new archive keep it", RunAbort),
            true);
-    AddWhy(AddAboutRollout(rollout, "pause", "Pause a rollout before its next node", RunRolloutPause), false);
+    AddWhy(AddAboutRollout(rollout, "pause", "Pause a rollout before it starts on the next node", RunRolloutPause),
+           false);
     AddWhy(AddAboutRollout(rollout, "resume", "Resume a paused rollout", RunRolloutResume), false);
     CLI::App* const back = AddAboutRollout(
         rollout, "rollback",
@@ -610,14 +630,14 @@ class CommandLine {
   }
 
   void AddBackup() {
-    CLI::App* const backup = Add(app_, "backup", "Save a copy of the coordinator's journal while it runs", RunBackup);
+    CLI::App* const backup = Add(app_, "backup", "Back up the journal of a running coordinator", RunBackup);
     backup->add_option("file", given_.file, "The file to write; must not exist yet")->required();
-    CLI::App* const restore =
-        AddLocal(app_, "restore-backup",
-                 "Replace the coordinator's journal with a backup; run on its host while the coordinator is stopped",
-                 [this](Session&, const Arguments&) {
-                   return RunRestoreBackup(console_, CoordinatorProgram(), given_.file, given_.state);
-                 });
+    CLI::App* const restore = AddLocal(
+        app_, "restore-backup",
+        "Replace the coordinator's journal with a backup; stop the coordinator first, and run this on its host",
+        [this](Session&, const Arguments&) {
+          return RunRestoreBackup(console_, CoordinatorProgram(), given_.file, given_.state);
+        });
     restore->add_option("file", given_.file, "A file written by jettyfleet backup")->required();
     restore->add_option("--state", given_.state, "The coordinator's state directory (default: from its settings)");
   }

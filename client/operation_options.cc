@@ -39,8 +39,8 @@ void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
     *other = scenario.second;
   };
   const char* const what =
-      "How each node is taken out of service (see 'jettyfleet drill scenarios'); all: run every scenario in turn; "
-      "coordinator: move jettyfleet's coordinator to its other host";
+      "How each node is taken out of service (see 'jettyfleet drill scenarios'). Use 'all' to run every scenario in "
+      "turn, or 'coordinator' to move jettyfleet's coordinator to its other host";
   AddChoiceOption(start, "--scenario", what, scenarios, choose)->required();
   start.add_flag_callback(
       "--allow-fencing", [spec] { spec->set_allow_fencing(true); },
@@ -48,8 +48,8 @@ void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
   Choices<v1::KillDaemon::Daemon> daemons;
   for (const ClusterDaemon& daemon : kClusterDaemons) daemons.emplace_back(daemon.name, daemon.daemon);
   AddChoiceOption(start, "--daemon",
-                  "With daemon-kill: the daemon to kill (default pacemaker-controld). With dc-loss: kill this daemon "
-                  "on the DC instead of fencing it",
+                  "With daemon-kill: the daemon to kill (default pacemaker-controld). With dc-loss: instead of fencing "
+                  "the DC, kill this daemon on it",
                   daemons, [spec](auto daemon) { spec->set_daemon(daemon); });
 }
 
@@ -75,28 +75,28 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
       "description's min_serving)");
   const Choices<v1::ReturnPolicy> returns = {{"stay", v1::RETURN_POLICY_STAY}, {"require", v1::RETURN_POLICY_REQUIRE}};
   AddChoiceOption(start, "--return",
-                  "stay: an instance may stay on a spare node; require: the node must run one again (default: stay; "
-                  "require when a rollout changes an archive)",
+                  "Whether an instance that moved to a spare node must move back when its original node returns to "
+                  "service. stay: the instance may remain on the spare node; require: the original node must run an "
+                  "instance again (default: require for rollouts that change an archive, otherwise stay)",
                   returns, [spec](auto policy) { spec->set_return_policy(policy); });
 }
 
 void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
   AddDurationOption(start, "--lease",
-                    "Maximum time a node is held out of service, even if jettyfleet is down "
-                    "(default 2m30s, or longer if the drain, the stop and the start may take longer; 2m for a fault)",
+                    "Maximum time a node is held out of service, even if jettyfleet is down (default 2m30s, or longer "
+                    "if draining, stopping and starting may need more time; 2m for an injected fault)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
-  AddDurationOption(
-      start, "--drain-deadline",
-      "Maximum time to wait for connections to close, first in the drain state and again in maintenance (default 20s, "
-      "or longer with --drain-min and --drain-idle)",
-      [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
+  AddDurationOption(start, "--drain-deadline",
+                    "Maximum time to wait for connections to close; applies once to the server's drain state and once "
+                    "to its maintenance state (default 20s, or longer with --drain-min and --drain-idle)",
+                    [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
   AddDurationOption(start, "--drain-idle", "Drain until the server has received no request for this long",
                     [spec](absl::Duration value) { *spec->mutable_drain_idle() = ToProto(value); });
   AddDurationOption(start, "--step-deadline",
-                    "Maximum time for any other step (default 1m; longer if the application starts slowly or "
-                    "Pacemaker's stop timeout is longer; 5m if the node may be fenced)",
+                    "Maximum time for each step that has no time limit of its own (default 1m; longer if the "
+                    "application starts slowly or Pacemaker's stop timeout is longer; 5m if the node may be fenced)",
                     [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
   AddDurationOption(start, "--gate-deadline",
                     "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout)",
@@ -104,38 +104,40 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
   AddDurationOption(start, "--change-timeout",
                     "Maximum time for one change to the cluster, 30s to 3m (default 30s, longer if the DC is slow)",
                     [spec](absl::Duration value) { *spec->mutable_change_timeout() = ToProto(value); });
-  AddDurationOption(start, "--baseline", "How long to measure traffic before each node (default: up to 5s)",
+  AddDurationOption(start, "--baseline",
+                    "How long to measure baseline traffic before each node is taken out of service (default: up to 5s)",
                     [spec](absl::Duration value) { *spec->mutable_baseline() = ToProto(value); });
 }
 
 void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
   start.add_option_function<uint32_t>(
       "--budget-failed", [spec](uint32_t value) { spec->mutable_budget()->set_failed_requests(value); },
-      "Failed requests allowed (default 0; in drills of unplanned failures, as many as are sent in 5s)");
+      "Maximum number of failed test requests (default 0; in drills of unplanned failures, the number of requests sent "
+      "in 5s)");
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
-      "Client errors allowed above the normal rate, as counted by HAProxy (default: 20; not checked in drills of "
-      "unplanned failures)");
+      "Maximum number of errors that real clients may get above the normal rate, as counted by HAProxy (default: 20; "
+      "not checked in drills of unplanned failures)");
   start.add_option_function<uint32_t>(
       "--budget-cut-connections", [spec](uint32_t value) { spec->mutable_budget()->set_cut_connections(value); },
-      "Connections that may be cut because they outlast the drain, such as WebSockets (default: no limit, only "
-      "reported)");
+      "Maximum number of connections, such as WebSockets, that may be cut because they are still open when the drain "
+      "ends (default: no limit, only reported)");
   start.add_option_function<uint32_t>(
       "--budget-lost",
       [spec](uint32_t value) {
         spec->mutable_budget()->set_lost_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Lost sessions allowed (default: no limit, only reported)");
+      "Maximum number of lost sessions (default: no limit, only reported)");
   start.add_option_function<uint32_t>(
       "--budget-regressed",
       [spec](uint32_t value) {
         spec->mutable_budget()->set_regressed_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Sessions allowed to revert to an older state (default: no limit, only reported)");
+      "Maximum number of sessions that may revert to an older state (default: no limit, only reported)");
   AddDurationOption(
-      start, "--budget-gap", "Maximum time without any response (default: no limit)",
+      start, "--budget-gap", "Maximum time during which test traffic gets no response (default: no limit)",
       [spec](absl::Duration value) {
         const int64_t gap_ms = absl::ToInt64Milliseconds(value);
         spec->mutable_budget()->set_longest_gap_ms(static_cast<uint32_t>(gap_ms));
@@ -185,8 +187,8 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
       command
           .add_option_function<std::vector<std::string>>(
               "--archive", [rollout](const std::vector<std::string>& texts) { SetArchives(texts, rollout); },
-              "NAME:VERSION of an archive or configuration stored on the coordinator (jettyfleet archive list); "
-              "repeat it to deploy several together")
+              "NAME:VERSION of an archive or configuration stored on the coordinator (jettyfleet archive list); repeat "
+              "the option to deploy several together")
           ->allow_extra_args(false);  // what follows may be the cluster
   CLI::Option* const restart = command.add_flag_callback(
       "--restart", [rollout] { rollout->set_restart_only(true); },
@@ -236,8 +238,8 @@ void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
-          "Maximum number of clusters at a time (default 10); also limited by the failures that --max-failed still "
-          "allows")
+          "Maximum number of clusters to process in parallel (default 10); never more than --max-failed minus the "
+          "number of clusters that have failed")
       ->check(CLI::Range(1, 1000));
   command
       .add_option_function<uint32_t>(
@@ -251,11 +253,12 @@ void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
       .add_option_function<std::vector<std::string>>(
           "--waves",
           [spec](const std::vector<std::string>& waves) { spec->mutable_waves()->Assign(waves.begin(), waves.end()); },
-          "Waves of clusters: cumulative numbers or shares (1,10%,100%), or labels (ring=early). Each wave starts "
-          "when the previous one has passed. Without -l, applies to all clusters")
+          "Update the clusters in waves, given as cumulative counts or percentages (1,10%,100%) or as labels "
+          "(ring=early). Each wave starts when the previous one has passed. Without -l, all clusters are included")
       ->delimiter(',')
       ->allow_extra_args(false);
-  AddDurationOption(command, "--wave-bake", "Time a wave's clusters must stay healthy before the next wave (default 0)",
+  AddDurationOption(command, "--wave-bake",
+                    "How long the clusters in a wave must stay healthy before the next wave starts (default 0)",
                     [spec](absl::Duration value) { *spec->mutable_bake() = ToProto(value); });
   command.add_flag_callback(
       "--take-back", [spec] { spec->set_take_back(true); },
@@ -301,7 +304,8 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
             }
             for (const std::string& node : nodes) spec->mutable_rollout()->add_canary_nodes(node);
           },
-          "Node to update first; may be repeated. Or a number: update that many first, in the usual order")
+          "Canary nodes, which are updated first: either a node name (may be repeated), or a number N for the first N "
+          "nodes in the usual order")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
@@ -313,19 +317,22 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
           "Maximum number of nodes out of service at once, after the canaries; min_serving and quorum still apply "
           "(default 1)")
       ->check(CLI::Range(1, 16));
-  AddDurationOption(command, "--bake", "How long to monitor each node before the next one (default 10s)",
+  AddDurationOption(command, "--bake",
+                    "How long to monitor each updated node before moving on to the next (default 10s)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(command, "--on-failure",
-                  "rollback: restore the previous archive on all changed nodes (default); pause: keep the changes "
-                  "until `rollout resume` or `rollout rollback`; stop: keep the changes and end (default with --task)",
+                  "What to do if the rollout fails. rollback: restore the previous archive on all changed nodes "
+                  "(default); pause: keep the changes until `rollout resume` or `rollout rollback`; stop: keep the "
+                  "changes and end the rollout (default with --task)",
                   ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
   const Choices<v1::SmokeTestMode> modes = {
       {"no-trial", v1::SMOKE_TEST_MODE_NO_TRIAL}, {"off", v1::SMOKE_TEST_MODE_OFF}, {"on", v1::SMOKE_TEST_MODE_ON}};
   AddChoiceOption(command, "--smoke-test",
-                  "on: do a trial run on the unchanged nodes, then test each node before it receives traffic "
-                  "(default); no-trial: skip the trial run, for nodes that currently fail the test; off: no test",
+                  "When to run the smoke test. on: first against the current release as a trial, then on each updated "
+                  "node before it receives traffic (default); no-trial: only on updated nodes (use this if the current "
+                  "release fails the test); off: never",
                   modes, [spec](auto mode) { spec->mutable_rollout()->set_smoke_test(mode); });
   command.add_option_function<uint64_t>(
       "--rate", [spec](uint64_t value) { spec->mutable_rollout()->set_bytes_per_second(value); },

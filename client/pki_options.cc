@@ -11,7 +11,7 @@ void AddAuthority(CLI::App* command, Arguments* arguments) {
 void AddIssueOptions(CLI::App* issue, Arguments* arguments) {
   AddAuthority(issue, arguments);
   issue->add_option("--role", arguments->pki.role, "coordinator, agent, lb, operator or viewer")->required();
-  issue->add_option("--name", arguments->name, "The node's, host's or person's name; a coordinator has none");
+  issue->add_option("--name", arguments->name, "The node's, host's or person's name; omit it for a coordinator");
   issue->add_option("--cluster", arguments->cluster, "The agent's cluster");
   issue->add_option("--out", arguments->out, "Where to write ca.pem, cert.pem and key.pem")->required();
   issue->add_option("--days", arguments->pki.days, "Validity period in days")
@@ -26,9 +26,13 @@ void AddHostsOptions(CLI::App* hosts, Arguments* arguments) {
   hosts->add_option("--cluster", arguments->cluster, "The nodes' cluster");
   hosts->add_option("--nodes", arguments->nodes, "The nodes, such as a,b,c; - reads crm_node -l output from stdin")
       ->delimiter(',');
-  hosts->add_option("--lb", arguments->pki.load_balancers, "Load balancer hosts, including nodes that run one")
+  hosts
+      ->add_option("--lb", arguments->pki.load_balancers,
+                   "The load balancer hosts, including any cluster nodes that run a load balancer")
       ->delimiter(',');
-  hosts->add_option("--haproxy-socket", arguments->pki.haproxy_socket, "HAProxy's admin socket on those hosts")
+  hosts
+      ->add_option("--haproxy-socket", arguments->pki.haproxy_socket,
+                   "Path of HAProxy's admin socket on the load balancer hosts")
       ->capture_default_str();
   hosts->add_option("--out", arguments->out, "Output directory")->required();
   hosts->add_option("--days", arguments->pki.days, "Validity period in days")
@@ -52,9 +56,9 @@ void AddRenewOptions(CLI::App* renew, Arguments* arguments) {
       ->transform(DurationAsDays)
       ->capture_default_str();
   renew
-      ->add_option(
-          "--dns", arguments->pki.dns_names,
-          "DNS name of the coordinator for browsers and Prometheus; replaces its previous names; may be repeated")
+      ->add_option("--dns", arguments->pki.dns_names,
+                   "DNS name that browsers and Prometheus use for the coordinator; may be repeated. Replaces the names "
+                   "in the old certificate")
       ->allow_extra_args(false);
 }
 
@@ -63,7 +67,7 @@ void AddAccessOptions(CLI::App* command, int least, Arguments* arguments) {
   AddAuthority(command, arguments);
   CLI::Option_group* const whose = command->add_option_group("certificates");
   whose->add_option("--serial", arguments->pki.serial, "Serial number, as shown by `pki list` and `pki show`");
-  whose->add_option("--name", arguments->name, "Every certificate of that node, host or person");
+  whose->add_option("--name", arguments->name, "Select all certificates issued to this node, host or person");
   whose->require_option(least, 1);
 }
 

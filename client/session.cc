@@ -68,20 +68,21 @@ std::string Explain(const grpc::Status& status, const Settings& settings) {
     case grpc::DEADLINE_EXCEEDED:
       if (HasStoppedWaiting(status)) {
         return absl::StrCat(what,
-                            "; the coordinator has stopped waiting, so run the same command again to keep waiting");
+                            "; the wait timed out on the coordinator, so run the same command again to wait longer");
       }
       return absl::StrCat("no answer in time: ", settings.coordinator, ": ", what,
                           "; try again, with a longer --timeout");
     case grpc::UNIMPLEMENTED:
       return absl::StrCat("not supported by this coordinator: ", settings.coordinator, ": ", what,
-                          "; update it, or use a client of the same version");
+                          "; update the coordinator, or use a client of the same version");
     case grpc::UNAUTHENTICATED:
     case grpc::PERMISSION_DENIED:
       return absl::StrCat("not allowed: ", settings.coordinator, ": ", what);
     default:
-      return what.empty() ? absl::StrCat("the coordinator ", settings.coordinator, " returned error ",
-                                         static_cast<int>(status.error_code()), " without a reason; see its journal")
-                          : what;
+      return what.empty()
+                 ? absl::StrCat("the coordinator ", settings.coordinator, " returned error ",
+                                static_cast<int>(status.error_code()), " without a reason; see the coordinator's log")
+                 : what;
   }
 }
 

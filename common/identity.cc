@@ -44,10 +44,10 @@ absl::Status CheckFields(const Identity& identity) {
   if (identity.role == Role::kAgent) {
     if (absl::Status cluster = CheckIdentityName("cluster", identity.cluster); !cluster.ok()) return cluster;
   } else if (!identity.cluster.empty()) {
-    return absl::InvalidArgumentError(absl::StrCat("role ", RoleName(identity.role), " has no cluster"));
+    return absl::InvalidArgumentError(absl::StrCat("role ", RoleName(identity.role), " does not take a cluster"));
   }
   if (identity.role != Role::kCoordinator) return CheckIdentityName("name", identity.name);
-  if (!identity.name.empty()) return absl::InvalidArgumentError("role coordinator has no name");
+  if (!identity.name.empty()) return absl::InvalidArgumentError("role coordinator does not take a name");
   return absl::OkStatus();
 }
 

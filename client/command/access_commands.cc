@@ -26,8 +26,8 @@ namespace {
 
 constexpr std::size_t kMaxAuthorityBytes = 64 << 10;
 constexpr char kCannotBeDenied[] =
-    "agents and clients have no deny list, and accept it until it expires. If its key is lost, follow \"Replace the "
-    "authority\" in the manual (/usr/share/doc/jettyfleet/access.md)";
+    "agents and clients have no deny list, so they accept the certificate until it expires. If its key is lost, follow "
+    "\"Replace the authority\" in the manual (/usr/share/doc/jettyfleet/access.md)";
 
 absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelOfAuthority(const std::string& directory,
                                                                   const std::string& coordinator) {
@@ -76,7 +76,7 @@ absl::Status CheckDeniable(const Session& session, const std::string& directory,
   // Authorities of version 0.1 kept no record.
   if (SerialOfCoordinator(session, directory) == *serial) return refusal("the coordinator's");
   PrintError(session.console(),
-             absl::StrCat(directory, "/issued does not say whose certificate ", *serial,
+             absl::StrCat(directory, "/issued does not record whose certificate ", *serial,
                           " is. If it is a coordinator's or the web interface's, ", kCannotBeDenied));
   return absl::OkStatus();
 }
@@ -111,16 +111,17 @@ ExitCode Tell(const Session& session, const std::string& directory, const std::v
   const grpc::Status told = v1::AccessService::NewStub(*channel)->DenyCertificates(context.get(), request, &response);
   if (!told.ok()) {
     session.Fail(told);
-    PrintError(console, absl::StrCat("NOT IN FORCE: ", path, " was updated, but the coordinator ", settings.coordinator,
-                                     " has not confirmed it; once it is reachable, run: jettyfleet pki ",
-                                     allowed.empty() ? "deny" : "allow",
-                                     " as before, with --coordinator HOST:PORT "
-                                     "if that address is wrong"));
+    PrintError(console,
+               absl::StrCat("NOT IN FORCE: ", path, " was updated, but the coordinator ", settings.coordinator,
+                            " has not confirmed the change. Once the coordinator is reachable, run: jettyfleet pki ",
+                            allowed.empty() ? "deny" : "allow",
+                            " as before, with --coordinator HOST:PORT "
+                            "if that address is wrong"));
     return kExitUnreachable;
   }
   if (response.still_denied_size() > 0) {
     PrintError(console,
-               absl::StrCat("STILL DENIED: ", response.deny_list(), " on the coordinator's host names ",
+               absl::StrCat("STILL DENIED: ", response.deny_list(), " on the coordinator's host still lists ",
                             absl::StrJoin(response.still_denied(), ", "), "; remove the entry from that file"));
     return kExitNo;
   }
@@ -150,7 +151,7 @@ std::string RenderAccess(const v1::TestAccessResponse& response, bool colour) {
         {{cluster.cluster()}, {absl::StrJoin(cluster.may(), ", ")}, {absl::StrJoin(cluster.archives(), ", ")}});
   }
   return out +
-         (table.empty() ? absl::StrCat(kIndent, "may do nothing on any cluster\n") : table.Render(colour, kIndent));
+         (table.empty() ? absl::StrCat(kIndent, "has no permissions on any cluster\n") : table.Render(colour, kIndent));
 }
 
 }  // namespace

@@ -74,22 +74,23 @@ absl::Status Add(const std::filesystem::path& root, const std::filesystem::path&
   const std::filesystem::path real = std::filesystem::canonical(path, error);
   if (error) return Refuse(path.string(), "this symlink is broken; remove it");
   if (!absl::StartsWith(real.string(), absl::StrCat(root.string(), "/"))) {
-    return Refuse(path.string(), absl::StrCat("this symlink points outside the folder, to ", real.string(),
-                                              "; replace it with the file"));
+    return Refuse(path.string(), absl::StrCat("this symlink points outside the directory, to ", real.string(),
+                                              "; replace the symlink with a copy of the file"));
   }
   if (!std::filesystem::is_regular_file(real, error)) {
-    return Refuse(path.string(), "this is neither a file nor a folder; remove it");
+    return Refuse(path.string(), "this is neither a regular file nor a directory; remove it");
   }
   if (absl::EndsWithIgnoreCase(path.string(), ".war")) {
-    return Refuse(path.string(),
-                  "this is an application; leave it out of the folder, and push it separately to roll it out");
+    return Refuse(
+        path.string(),
+        "this is an application, not a configuration file; move it out of the directory and push it separately");
   }
   absl::StatusOr<std::string> content = ReadSmallFile(real.string(), kLargestConfigurationBytes);
   if (!content.ok()) return content.status();
   if (const std::size_t line = LineOfMask(*content); line > 0) {
-    return Refuse(path.string(),
-                  absl::StrCat("line ", line,
-                               " has a masked value (***), which would replace the real one; write the value itself"));
+    return Refuse(path.string(), absl::StrCat("line ", line,
+                                              " has a masked value (***), which would overwrite the real value on the "
+                                              "nodes; replace *** with the real value"));
   }
   v1::ConfigurationFile* const file = packed->set.add_files();
   file->set_path(path.string().substr(root.string().size() + 1));
@@ -128,7 +129,9 @@ absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path, v1::Relea
   struct stat about;
   if (archive.file.get() < 0 || fstat(archive.file.get(), &about) < 0) return Unreadable(path, errno);
   if (S_ISDIR(about.st_mode)) {
-    constexpr char kAdvice[] = "a folder is pushed as a configuration; to deploy it as a tree, push a tar or zip of it";
+    constexpr char kAdvice[] =
+        "a directory is always pushed as a configuration; to deploy an application directory (a tree), push it as a "
+        "tar or zip file";
     if (kind != v1::RELEASE_KIND_UNSPECIFIED) return Refuse(path, kAdvice);
     absl::StatusOr<LocalArchive> folder = OpenLocalFolder(path);
     if (folder.ok()) return folder;
@@ -224,7 +227,9 @@ absl::StatusOr<PackedFolder> PackFolder(const std::string& folder) {
     }
     const bool is_link = entry->is_symlink(error);
     if (entry->is_directory(error)) {
-      if (is_link) return Refuse(entry->path().string(), "this is a link to a folder; replace it with the folder");
+      if (is_link)
+        return Refuse(entry->path().string(),
+                      "this is a symlink to a directory; replace the symlink with a copy of the directory");
       continue;
     }
     if (packed.set.files_size() >= kMostConfigurationFiles) {
@@ -233,7 +238,7 @@ absl::StatusOr<PackedFolder> PackFolder(const std::string& folder) {
     if (absl::Status added = Add(root, entry->path(), &packed); !added.ok()) return added;
   }
   if (error) return Refuse(folder, error.message());
-  if (packed.set.files().empty()) return Refuse(folder, "the folder has no files");
+  if (packed.set.files().empty()) return Refuse(folder, "the directory contains no files");
   return packed;
 }
 
@@ -274,9 +279,10 @@ ExitCode RunArchivePush(Session& session, const Arguments& arguments) {
   const grpc::Status status = upload.Push(std::move(header), &response);
   if (!status.ok()) return session.FailMutation(status, "jettyfleet archive list");
   if (archive->kind == v1::RELEASE_KIND_TREE && response.entry().kind() != v1::RELEASE_KIND_TREE) {
-    return FailUsage(session.console(),
-                     "the coordinator is too old for trees, and has stored the archive as a file; remove it with "
-                     "'jettyfleet archive remove', update the coordinator, and push it again");
+    return FailUsage(
+        session.console(),
+        "the coordinator is too old to support --kind tree, and has stored the archive as a plain file. Remove the "
+        "archive with 'jettyfleet archive remove', update the coordinator, and push the archive again");
   }
   session.Print(response, RenderPush(response));
   if (!archive->left_out.empty()) {

@@ -40,7 +40,7 @@ bool Narrow(const Console& console, const std::string& only, v1::CheckReport* re
     if (finding.id() == only || AreaOf(finding.id()) == only) kept.Add(std::move(finding));
   }
   if (kept.empty()) {
-    PrintError(console, absl::StrCat("--only ", only, ": no check of that name or area; areas are ",
+    PrintError(console, absl::StrCat("--only ", only, ": no check or area has that name. The areas are ",
                                      absl::StrJoin(areas, ", "), "; for the checks, see jettyfleet check --list"));
     return false;
   }

@@ -123,7 +123,8 @@ ExitCode RunBackup(Session& session, const Arguments& arguments) {
       summary = part.summary();
       whole = true;
     } else if (whole) {
-      written = absl::DataLossError(absl::StrCat(file, ": the coordinator sent data after the end; repeat the backup"));
+      written = absl::DataLossError(absl::StrCat(
+          file, ": the coordinator sent unexpected data after the end of the transfer; repeat the backup"));
     } else {
       written = target.Add(part.bytes());
     }
@@ -137,8 +138,8 @@ ExitCode RunBackup(Session& session, const Arguments& arguments) {
   if (!whole) return FailWith(console, file + ": the transfer is incomplete; repeat the backup", kExitNo);
   if (const absl::Status kept = target.Keep(summary); !kept.ok()) return FailWith(console, kept.message(), kExitNo);
   return session.PrintLine(
-      summary, absl::StrCat(file, ": the journal up to record ", summary.last_sequence(), ", of ",
-                            DateTimeText(summary.at()), ", ", Count(summary.size_bytes(), "byte"), ", checked"));
+      summary, absl::StrCat(file, ": saved the journal up to record ", summary.last_sequence(), ", as of ",
+                            DateTimeText(summary.at()), ", ", Count(summary.size_bytes(), "byte"), ", verified"));
 }
 
 std::string CoordinatorProgram() {
@@ -153,7 +154,7 @@ ExitCode RunRestoreBackup(const Console& console, const std::string& program, co
                           const std::string& state_directory) {
   if (access(program.c_str(), X_OK) != 0) {
     return FailUsage(console, absl::StrCat(program, ": ", std::strerror(errno),
-                                           ": run this on the coordinator's host, where it is installed"));
+                                           ": run this command on the host where the coordinator is installed"));
   }
   std::vector<std::string> arguments = {program};
   if (!state_directory.empty()) arguments.push_back(absl::StrCat("--state=", state_directory));
@@ -197,8 +198,8 @@ ExitCode RunTakeover(Session& session, const Arguments& arguments) {
     if (now.takeover().has_ended_at()) return Tell(session, now.takeover());
   }
   PrintError(console,
-             "cannot reconnect to the coordinator; 'pcs status' on its hosts shows where it runs, and "
-             "'jettyfleet status' how the drill ended");
+             "cannot reconnect to the coordinator; run 'pcs status' on one of its hosts to see where it is running, "
+             "and 'jettyfleet status' to see the result of the drill");
   return kExitUnreachable;
 }
 

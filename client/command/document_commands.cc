@@ -81,7 +81,7 @@ ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments) 
   const std::map<std::string, std::string> described = NamesByFolder(session, arguments);
   std::set<std::string> taken;
   std::string to_describe;
-  console.out << "configuration of " << Harmless(node) << ", with its passwords and keys:\n";
+  console.out << "configuration of " << Harmless(node) << ", including passwords and keys:\n";
   for (const v1::PlacedConfiguration& place : found.places()) {
     const std::string name = NameOf(place.target(), described, &taken);
     const std::string folder = absl::StrCat(arguments.out, "/", name);
@@ -91,15 +91,15 @@ ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments) 
     console.out << kIndent << Harmless(folder) << ": " << Count(place.set().files_size(), "file") << " of "
                 << Harmless(place.target()) << "\n";
     for (const std::string& file : FilesThatName(node, place.set())) {
-      console.out << kIndent << kIndent << Harmless(file) << " names " << Harmless(node)
-                  << "; replace it with ${node} if each node uses its own name there\n";
+      console.out << kIndent << kIndent << Harmless(file) << " contains the node name " << Harmless(node)
+                  << "; replace it with ${node} if each node needs its own name in this file\n";
     }
     if (!described.contains(place.target()))
       absl::StrAppend(&to_describe, kIndent, kIndent, Harmless(absl::StrCat(name, ": ", place.target())), "\n");
   }
   for (const std::string& line : found.left_out()) console.out << "left out: " << Harmless(line) << "\n";
   if (!to_describe.empty()) {
-    console.out << "to roll them out, add those that you want to the resource's description:\n"
+    console.out << "to roll out any of these directories, add their entries to the resource in the description:\n"
                 << kIndent << "configuration:\n"
                 << to_describe;
   }

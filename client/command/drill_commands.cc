@@ -82,7 +82,7 @@ ExitCode RunDrillSeries(Session& session, const v1::DrillSpec& spec) {
     v1::SeriesReport::Drill* const drill = series.add_drills();
     drill->set_scenario(scenario.name);
     if (scenario.may_fence && !spec.allow_fencing()) {
-      drill->set_reason("may get a node fenced; needs --allow-fencing");
+      drill->set_reason("may cause a node to be fenced; needs --allow-fencing");
     } else if (code != kExitYes) {
       drill->set_reason("an earlier drill did not pass");
     } else {
@@ -135,9 +135,10 @@ ExitCode ReportFleet(Session& session, const Arguments& arguments) {
 
 ExitCode Abort(Session& session, const Arguments& arguments, const std::string& kind) {
   if (const std::string& id = arguments.id; IsThroughFleet(id)) {
-    return TellFleet(session, &WaveStub::AbortFleet, arguments,
-                     absl::StrCat(id, " will start no further clusters and is stopping the running ones; follow it: ",
-                                  FollowCommand("", id)));
+    return TellFleet(
+        session, &WaveStub::AbortFleet, arguments,
+        absl::StrCat(id, " is stopping on the clusters in progress and will not start on any others; follow it: ",
+                     FollowCommand("", id)));
   }
   auto request = RequestOf<v1::AbortOperationRequest>(arguments);
   request.set_kind(kind);
@@ -182,7 +183,9 @@ ExitCode RunDrillStart(Session& session, const Arguments& arguments) {
   spec.set_why(arguments.why);
   const bool all = arguments.other_scenario == OtherScenario::kAll;
   if (arguments.other_scenario != OtherScenario::kNone && arguments.wait > absl::ZeroDuration()) {
-    return FailUsage(console, "--wait works with one drill of one cluster; leave it out, or name another scenario");
+    return FailUsage(
+        console,
+        "--wait cannot be used with --scenario all or --scenario coordinator; omit --wait, or choose another scenario");
   }
   if (arguments.other_scenario == OtherScenario::kCoordinator) {
     if (spec.cluster().empty() && arguments.selector.empty() && !arguments.dry_run)
@@ -196,7 +199,7 @@ ExitCode RunDrillStart(Session& session, const Arguments& arguments) {
   if (arguments.dry_run) return all ? RunDrySeries(session, spec) : RunDrillDryRun(session, spec);
   if (all && arguments.detach) {
     return FailUsage(console,
-                     "--scenario all starts one drill after another and must keep running; leave out --detach");
+                     "--scenario all needs the client to keep running so that it can start each drill; omit --detach");
   }
   if (all) return RunDrillSeries(session, spec);
   return StartOperation(session, &FleetStub::StartDrill, spec, arguments, "jettyfleet drill list");

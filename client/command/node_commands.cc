@@ -34,9 +34,10 @@ bool ReportFailedSmokeTest(Session& session, const v1::ClusterStatus& cluster, c
     for (const std::string& line : quarantine.output()) session.console().err << "  " << Harmless(line) << "\n";
     PrintError(
         session.console(),
-        absl::StrCat(quarantine.resource(), " on ", node,
-                     quarantine.has_clients() ? " still has clients, although " : " stays out of rotation, because ",
-                     quarantine.problem(), "; fix it and run this again, or add --skip-smoke-test"));
+        absl::StrCat(
+            quarantine.resource(), " on ", node,
+            quarantine.has_clients() ? " still receives client traffic, although " : " stays out of rotation, because ",
+            quarantine.problem(), "; fix the problem and run this command again, or add --skip-smoke-test"));
     return true;
   }
   return false;
@@ -70,17 +71,19 @@ ExitCode TakeLoadBalancerOut(Session& session, const Arguments& arguments) {
   });
   if (!taken.ok()) return session.FailMutation(taken, "jettyfleet status");
   const std::string host = Harmless(arguments.node);
-  return session.Print(response,
-                       absl::StrCat(host, " is out: operations neither wait for it nor drain nodes there.\n",
-                                    "Keep clients away from it until you have run: jettyfleet node back ", host, "\n"));
+  return session.Print(
+      response,
+      absl::StrCat(host, " is out of service: operations will not wait for this load balancer or drain its servers.\n",
+                   "Do not send client traffic to it until you have run: jettyfleet node back ", host, "\n"));
 }
 
 void WarnIfItCannotRejoin(Session& session, const v1::ClusterStatus& cluster, const std::string& node) {
   for (const v1::HostStatus& host : cluster.nodes()) {
     if (host.host() != cluster.dc() || !IsLastOfOldestVersion(host.report().cluster(), node)) continue;
-    session.console().err << "warning: " << Harmless(node)
-                          << " is the last node with the older Pacemaker, and can only return after its upgrade"
-                          << std::endl;
+    session.console().err
+        << "warning: " << Harmless(node)
+        << " is the last node with the older Pacemaker version, and cannot rejoin the cluster until it is upgraded"
+        << std::endl;
   }
 }
 

@@ -80,7 +80,7 @@ absl::StatusOr<std::vector<std::string>> ParseNodeList(absl::string_view text) {
     }
     nodes.push_back(listed ? words[1] : words[0]);
   }
-  if (nodes.empty()) return absl::InvalidArgumentError("standard input names no node");
+  if (nodes.empty()) return absl::InvalidArgumentError("standard input contains no node names");
   return nodes;
 }
 
@@ -227,8 +227,8 @@ ExitCode ReissueAll(const Console& console, const Arguments& arguments, const st
       return FailUsage(console, made.message());
     }
   }
-  console.out << "Install them in the order given under \"Replace the authority\" in the manual (access.md): otherwise "
-                 "the agents and the coordinator will reject each other."
+  console.out << "Install the new certificates in the order given under \"Replace the authority\" in the manual "
+                 "(access.md): otherwise the agents and the coordinator will reject each other."
               << std::endl;
   return kExitYes;
 }
@@ -274,7 +274,7 @@ ExitCode RunPkiHosts(Session& session, const Arguments& arguments) {
       return FailUsage(console, checked.message());
     if (IsLoopback(coordinator)) {
       return FailUsage(console, absl::StrCat("other hosts cannot reach ", coordinator,
-                                             ": specify the address that they use with --coordinator HOST:PORT"));
+                                             ": specify an address that they can reach with --coordinator HOST:PORT"));
     }
   }
   if (const absl::Status path = CheckSocketPath(arguments.pki.haproxy_socket); !path.ok())
@@ -293,7 +293,7 @@ ExitCode RunPkiHosts(Session& session, const Arguments& arguments) {
                 << (host.has_haproxy && host.identity.role == Role::kAgent ? " and its HAProxy" : "") << ", until "
                 << DayText(issued->not_after) << "\n";
   }
-  console.out << "Copy each to its host, and run there as root: jettyfleet-agent join FILE" << std::endl;
+  console.out << "Copy each file to its host, then run as root on that host: jettyfleet-agent join FILE" << std::endl;
   return kExitYes;
 }
 
@@ -353,9 +353,8 @@ ExitCode RunRenew(Session& session, const Arguments& arguments) {
   if (renewed == 0) {
     console.out << "nothing to renew: no certificate from this CA expires before " << DayText(soon);
   } else {
-    console.out << "Copy each to its host. For a .host file, run 'jettyfleet-agent join FILE' there; for a directory, "
-                   "replace the "
-                   "old files with the new ones. Nothing has to be restarted.";
+    console.out << "Copy each file or directory to its host. For a .host file, run 'jettyfleet-agent join FILE' on "
+                   "that host; for a directory, replace the old files with the new ones. Nothing has to be restarted.";
   }
   console.out << std::endl;
   return kExitYes;

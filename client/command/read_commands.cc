@@ -187,7 +187,7 @@ ExitCode RunStatus(Session& session, const Arguments& arguments) {
                 << std::endl;
   }
   if (!session.json() && !response.operators_without_rule().empty()) {
-    console.out << "\noperators who have connected but are in no rule of the access file:\n";
+    console.out << "\noperators who have connected but match no rule in the access file:\n";
     for (const v1::OperatorWithoutRule& one : response.operators_without_rule()) {
       console.out << "  " << Harmless(one.name()) << ": " << Harmless(one.detail()) << std::endl;
     }

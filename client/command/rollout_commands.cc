@@ -51,8 +51,9 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
     v1::PlanRolloutResponse ignored;
     const grpc::Status status = session.Call(&FleetStub::PlanRollout, request, &ignored);
     if (!status.ok()) {
-      return session.Fail({status.error_code(), absl::StrCat("cluster ", cluster.cluster(), ": ",
-                                                             status.error_message(), "; no cluster was started")});
+      return session.Fail(
+          {status.error_code(), absl::StrCat("cluster ", cluster.cluster(), ": ", status.error_message(),
+                                             "; the rollout was not started on any cluster")});
     }
   }
   ExitCode worst = kExitYes;
@@ -153,8 +154,9 @@ ExitCode RunRolloutPause(Session& session, const Arguments& arguments) {
   if (IsThroughFleet(id)) {
     return TellFleet(
         session, &WaveStub::PauseFleet, arguments,
-        absl::StrCat(id, " will start no further clusters and will pause the running ones before their next node; ",
-                     "resume it with: jettyfleet rollout resume ", id));
+        absl::StrCat(
+            id, " will not start on any more clusters, and each cluster in progress will pause before its next node; ",
+            "resume it with: jettyfleet rollout resume ", id));
   }
   const auto request = RequestOf<v1::PauseOperationRequest>(arguments);
   return session.Change(&FleetStub::PauseOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {

@@ -47,7 +47,7 @@ class LiveOutput {
     }
     if (last_.state() == v1::OPERATION_STATE_REFUSED) {
       console_.out << "\n'" << Harmless(absl::StrCat("jettyfleet check ", last_.spec().cluster()))
-                   << "' looks for other problems in that cluster.\n";
+                   << "' checks the cluster for other problems.\n";
     }
     console_.out << std::flush;
   }

@@ -94,13 +94,14 @@ ArchiveSurvey Survey(int fd) {
 absl::Status NotAZip(const std::string& name, const std::string& head, const ArchiveSurvey& survey) {
   const char* cause = "it may be an error page; build or download it again";
   if (absl::StrContains(head, kZipMagic)) cause = "it is truncated or damaged; build or download it again";
-  if (survey.is_tar) cause = "it is a tar; push it with --kind tree to have it unpacked";
+  if (survey.is_tar) cause = "it is a tar archive; push it with --kind tree to have it unpacked";
   return absl::InvalidArgumentError(absl::StrCat(name, " is not a zip file, so it cannot be a WAR or JAR: ", cause));
 }
 
 absl::Status ZipAround(const std::string& name, const std::string& member) {
   return absl::InvalidArgumentError(absl::StrCat(name, " is only a wrapper: it contains the archive ",
-                                                 absl::CHexEscape(member), ": unpack it, and push that one"));
+                                                 absl::CHexEscape(member),
+                                                 "; extract the inner archive and push it instead"));
 }
 
 absl::Status CheckSurveyedWar(const std::string& name, const std::string& head, const ArchiveSurvey& survey) {
@@ -108,15 +109,16 @@ absl::Status CheckSurveyedWar(const std::string& name, const std::string& head, 
   if (survey.has_main_class) return absl::OkStatus();
   if (!absl::StartsWith(head, kZipMagic)) {
     return absl::InvalidArgumentError(absl::StrCat(
-        name, " has a launch script in front, but no Main-Class for it to start; build it without the script"));
+        name,
+        " begins with a launch script, but has no Main-Class for the script to start; build it without the script"));
   }
   if (survey.has_web_inf || survey.has_page) return absl::OkStatus();
   // Jetty would deploy either of these as a folder of files, and answer 404.
   if (IsWarPath(survey.inner_archive)) return ZipAround(name, survey.inner_archive);
   if (survey.inner_application.empty()) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(name, " has an extra top level: all its files are in the directory ",
+  return absl::InvalidArgumentError(absl::StrCat(name, " has an extra top-level directory: all its files are in ",
                                                  absl::CHexEscape(survey.inner_application),
-                                                 ": pack the contents of that directory"));
+                                                 "; create the archive from the contents of that directory"));
 }
 
 // libarchive does not verify the checksum of a gzip stream.
@@ -148,11 +150,11 @@ absl::Status CheckOtherFile(const std::string& path, const std::string& head) {
   const bool is_script = absl::StartsWith(head, "#!");
   const char* problem = nullptr;
   if (absl::StartsWith(head, kZipMagic) || (is_script && absl::StrContains(head, kZipMagic))) {
-    problem = "is a zip that is truncated or damaged";
+    problem = "is a truncated or damaged zip file";
   } else if (absl::StartsWith(head, kGzipMagic)) {
-    problem = "is compressed, but is not a complete tar";
+    problem = "is compressed, but is not a complete tar archive";
   } else if (absl::StartsWith(head, "!<arch>\ndebian") || absl::StartsWith(head, "\xed\xab\xee\xdb")) {
-    problem = "is a package, which only a task can install (rollout start --task)";
+    problem = "is an OS package, which must be installed by a task (rollout start --task)";
   } else if (!is_script && !absl::StrContains(head, '\0')) {
     problem = "is text, and may be an error page";
   }

@@ -28,13 +28,16 @@ const char* ReleaseKindName(v1::ReleaseKind kind) {
 
 absl::Status CheckReleaseTarget(v1::ReleaseKind kind, absl::string_view target) {
   if (!v1::ReleaseKind_IsValid(kind)) {
-    return absl::InvalidArgumentError("this version does not know that kind of release; update jettyfleet here");
+    return absl::InvalidArgumentError(
+        "this version does not support that kind of release; update jettyfleet on this host");
   }
   if (kind == v1::RELEASE_KIND_CONFIGURATION) return CheckConfigurationTarget(target);
   if (absl::Status checked = CheckArchiveTarget(target); !checked.ok()) return checked;
   if (kind == v1::RELEASE_KIND_TREE && (IsWarPath(target) || IsJarPath(target))) {
-    return absl::InvalidArgumentError(absl::StrCat(
-        target, " is the path of a file; name the link to the tree, or push the archive with --kind file"));
+    return absl::InvalidArgumentError(
+        absl::StrCat(target,
+                     " is the path of a WAR or JAR file, but this archive is unpacked into a directory (a tree); "
+                     "specify the path of the symlink to that directory, or push the archive with --kind file"));
   }
   return absl::OkStatus();
 }

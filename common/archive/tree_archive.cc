@@ -84,8 +84,11 @@ class TreeReading {
     }
     for (const auto& [path, text] : links_) {
       if (StaysInside(path, shape.top.empty() ? 0 : 1)) continue;
-      return BadMember(path, absl::StrCat("is a link to ", Quoted(text),
-                                          ", which is not inside the tree; leave it out, or pack its target"));
+      return BadMember(
+          path,
+          absl::StrCat(
+              "is a link to ", Quoted(text),
+              ", which does not resolve to a path inside the archive; remove the link, or include its target instead"));
     }
     return shape;
   }
@@ -94,21 +97,25 @@ class TreeReading {
   absl::Status Count(const ArchiveMember& member) {
     bytes_of_names_ += member.path.size() + member.link.size();
     if (++members_ > limits_.max_members) {
-      return absl::InvalidArgumentError(absl::StrCat("it has more than ", limits_.max_members, " members, the limit"));
+      return absl::InvalidArgumentError(
+          absl::StrCat("the archive exceeds the limit of ", limits_.max_members, " entries"));
     }
     if (bytes_of_names_ <= limits_.max_bytes_of_names) return absl::OkStatus();
     return absl::InvalidArgumentError(
-        absl::StrCat("the names of its members have more than ", limits_.max_bytes_of_names, " bytes, the limit"));
+        absl::StrCat("the total length of the file names in the archive exceeds the limit of ",
+                     limits_.max_bytes_of_names, " bytes"));
   }
 
   absl::Status CheckPath(const std::string& path, const std::vector<std::string>& parts) const {
-    if (path.empty()) return absl::InvalidArgumentError("the name of a member is not valid UTF-8; rename that file");
+    if (path.empty())
+      return absl::InvalidArgumentError("a file name in the archive is not valid UTF-8; rename that file");
     if ((path.front() == '/' && !parts.empty()) || absl::c_linear_search(parts, "..")) {
-      return BadMember(path, "has an absolute path, or one with '..'; pack it with relative paths");
+      return BadMember(path,
+                       "has an absolute path, or a path that contains '..'; recreate the archive with relative paths");
     }
     if (path.size() <= kMaxPathBytes && parts.size() <= limits_.max_depth) return absl::OkStatus();
-    return BadMember(path, absl::StrCat("has a path of more than ", kMaxPathBytes, " bytes or ", limits_.max_depth,
-                                        " levels, the limits"));
+    return BadMember(path, absl::StrCat("has a path that exceeds the limit of ", kMaxPathBytes, " bytes or ",
+                                        limits_.max_depth, " levels"));
   }
 
   bool Has(const std::string& path, MemberType type) const {
@@ -121,7 +128,9 @@ class TreeReading {
     for (std::size_t end = path.find('/'); end != std::string::npos; end = path.find('/', end + 1)) {
       const ArchiveMember parent{.type = MemberType::kDirectory, .path = path.substr(0, end), .mode = 0755};
       if (Has(parent.path, MemberType::kDirectory)) continue;
-      if (types_.contains(parent.path)) return BadMember(path, "lies below a link or a file; pack it at its real path");
+      if (types_.contains(parent.path))
+        return BadMember(
+            path, "has a link or a file in place of a parent directory; add it to the archive under its real path");
       if (absl::Status counted = Count(parent); !counted.ok()) return counted;
       if (absl::Status added = Add(parent, parent.type); !added.ok()) return added;
     }
@@ -130,7 +139,7 @@ class TreeReading {
 
   absl::Status Add(const ArchiveMember& member, MemberType type) {
     if (types_.try_emplace(member.path, type).first->second == type) return sink_.Add(member);
-    return BadMember(member.path, "appears twice, with different types; pack the tree again");
+    return BadMember(member.path, "appears twice, with different file types; recreate the archive");
   }
 
   absl::Status AddHardLink(ArchiveMember member) {
@@ -138,8 +147,9 @@ class TreeReading {
     // GNU tar stores a member that it is given twice as a link to itself.
     if (member.link == member.path && types_.contains(member.path)) return absl::OkStatus();
     if (Has(member.link, MemberType::kFile)) return Add(member, MemberType::kFile);
-    return BadMember(member.path, absl::StrCat("is a hard link to ", Quoted(member.link),
-                                               ", which is not a file of the archive; pack the file itself"));
+    return BadMember(member.path,
+                     absl::StrCat("is a hard link to ", Quoted(member.link),
+                                  ", which is not a file in the archive; include the file instead of the link"));
   }
 
   absl::Status AddFile(const ArchiveMember& member) {
@@ -150,7 +160,7 @@ class TreeReading {
       bytes_ += piece.size();
       if (bytes_ <= limits_.max_bytes) return sink_.Append(piece);
       return absl::InvalidArgumentError(
-          absl::StrCat("it unpacks to more than ", limits_.max_bytes >> 20, " MiB, the limit"));
+          absl::StrCat("the unpacked size exceeds the limit of ", limits_.max_bytes >> 20, " MiB"));
     });
     return read.ok() ? sink_.FinishFile(member) : read;
   }

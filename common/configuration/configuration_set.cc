@@ -88,7 +88,7 @@ absl::Status CheckConfigurationPath(absl::string_view path) {
     const bool printable =
         std::all_of(part.begin(), part.end(), [](unsigned char c) { return c >= 0x20 && c != 0x7f; });
     if (part.empty() || part == "." || part == ".." || part.size() > kLongestPart || !printable) {
-      return absl::InvalidArgumentError(absl::StrCat("path '", Shown(path), "': each part needs a name of 1 to ",
+      return absl::InvalidArgumentError(absl::StrCat("path '", Shown(path), "': each path component must have 1 to ",
                                                      kLongestPart, " printable characters"));
     }
   }
@@ -112,8 +112,8 @@ bool IsConfigurationTarget(absl::string_view path) { return !path.empty() && !ab
 absl::StatusOr<std::string> WithOwnValues(absl::string_view text, const OwnValues& values) {
   if (values.address.empty() && absl::StrContains(text, "${address}")) {
     return absl::FailedPreconditionError(
-        "${address} is not known: no load balancer in the description has a server of this node, or only one at a "
-        "loopback address; write the address itself, or describe the servers");
+        "${address} is not known: the load balancers in the description have no server with a non-loopback address for "
+        "this node. Replace ${address} with the actual address, or add the servers to the description");
   }
   return absl::StrReplaceAll(text, {{"${node}", values.node}, {"${address}", values.address}});
 }
@@ -125,8 +125,8 @@ absl::Status CheckPushedConfiguration(absl::string_view content) {
                                         [](const v1::ConfigurationFile& file) { return file.has_owner(); });
   if (!set->verbatim() && !names_owners) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the configuration sets file owners, or is marked as a copy of a node's own files; push it with "
-      "'jettyfleet archive push FOLDER'");
+      "the configuration sets file owners, or is flagged as a copy of a node's own files, which is not allowed in an "
+      "upload; push the directory with 'jettyfleet archive push FOLDER'");
 }
 
 }  // namespace jettyfleet

@@ -53,7 +53,7 @@ void CheckAddresses(const Spot& at, const v1::ClusterDescription& description) {
   for (const auto& [node, address] : addresses) {
     CheckName(at[node], node);
     if (!description.nodes().empty() && !absl::c_linear_search(description.nodes(), node)) {
-      at[node].Fail(node, " is not among the cluster's nodes; add it there or remove it here");
+      at[node].Fail(node, " is not among the cluster's nodes; add it to 'nodes' or remove this entry");
     }
     if (!IsHost(address)) {
       at[node].Fail("must be an IPv4 address, an IPv6 address without brackets, or a host name, with no port");

@@ -69,7 +69,8 @@ constexpr YamlKey kRequestWithoutPath[] = {
     {.key = "status", .not_zero = "must be 100 to 599; remove the key for the default"},
     {.key = "text", .quoted = true, .verbatim = true},
     {.key = "body",
-     .refused = "is not known here; write data for what is sent, or text for what the response must contain"},
+     .refused =
+         "is not a valid key; use 'data' for the request body, or 'text' for text that the response must contain"},
 };
 
 constexpr YamlKey kRequest[] = {
@@ -80,7 +81,9 @@ constexpr YamlKey kRequestKeys = {.key = "", .keys = kRequest, .same_message = t
 
 constexpr YamlKey kTrafficRequest[] = {
     kRequestKeys,
-    {.key = "new_release_only", .refused = "is only for smoke_test.requests, because traffic reaches every release"},
+    {.key = "new_release_only",
+     .refused =
+         "is allowed only in smoke_test.requests, because test traffic goes to both the old and the new release"},
 };
 constexpr YamlKey kSmokeTestRequest[] = {kRequestKeys, {.key = "new_release_only"}};
 
@@ -356,7 +359,7 @@ v1::Scenario ReadScenario(YamlFile& file, const YamlNode& node, const std::strin
 void ReadScenarios(YamlFile& file, const YamlMap& map, const YamlNode&, Message* message) {
   auto* const schedule = static_cast<Schedule*>(message);
   for (const YamlNode* const scenario :
-       map.List("scenarios", "without the key, a schedule runs its task or else evict")) {
+       map.List("scenarios", "remove the key to run the schedule's task, or the evict scenario if there is no task")) {
     const std::string item = absl::StrCat(map.PathOf("scenarios"), "[", schedule->scenarios_size(), "]");
     schedule->add_scenarios(ReadScenario(file, *scenario, item));
   }

@@ -71,9 +71,9 @@ void CheckPattern(const Spot& at, const std::string& pattern, bool with_group) {
   options.set_log_errors(false);
   options.set_max_mem(kPatternMemoryBytes);
   const RE2 compiled(pattern, options);
-  if (!compiled.ok()) return at.Fail("is not a regular expression (RE2): ", compiled.error());
+  if (!compiled.ok()) return at.Fail("is not a valid regular expression (RE2): ", compiled.error());
   if (!with_group || compiled.NumberOfCapturingGroups() == 1) return;
-  at.Fail("must have exactly one group ( ) around the text to extract");
+  at.Fail("must have exactly one capture group ( ) around the text to extract");
 }
 
 }  // namespace jettyfleet

@@ -43,11 +43,12 @@ void CheckLocalAgainst(const Spot& at, const v1::PathsDescription& local, const 
     for (const std::string& other : shared.shared()) {
       const std::string common = Normalised(other);
       if (own == common) {
-        at[i].Fail(local.local(i), " is also among the shared paths", whose, ", and it cannot be both; remove one");
+        at[i].Fail(local.local(i), " is also among the shared paths", whose,
+                   ", but a path cannot be both local and shared; remove one of the entries");
       }
       if (absl::StartsWith(own, absl::StrCat(common, "/"))) {
         at[i].Fail(local.local(i), " is inside ", other, ", which is among the shared paths", whose,
-                   ", so it cannot be local; remove one");
+                   ", so it cannot be local; remove one of the entries");
       }
     }
   }
@@ -70,16 +71,18 @@ void CheckStore(const Spot& at, const Sessions& sessions) {
         "cookie or worker-name, or store jdbc");
   }
   if (sessions.store() == Sessions::STORE_NONE || sessions.store() == Sessions::STORE_APPLICATION) {
-    if (sessions.cache_null()) at["cache_null"].Fail("with this store Jetty has no sessions to cache; remove it");
+    if (sessions.cache_null()) at["cache_null"].Fail("with this store Jetty has no sessions to cache; remove the key");
     return;
   }
   if (sessions.affinity() == Sessions::AFFINITY_NONE && !sessions.cache_null()) {
     at["cache_null"].Fail(
-        "must be true with affinity none, or nodes use stale cached sessions and lose updates; enable Jetty's "
+        "must be true with affinity none; otherwise nodes use stale cached sessions and lose updates. Enable Jetty's "
         "session-cache-null and set this key, or use affinity cookie or worker-name");
   }
   if (memory && sessions.cache_null()) {
-    at["cache_null"].Fail("with store memory no session would be kept at all; use false, or an external store");
+    at["cache_null"].Fail(
+        "cannot be true with 'store: memory', because Jetty would keep no sessions at all; use false, or an external "
+        "store");
   }
 }
 
@@ -94,7 +97,7 @@ void CheckStoreAddress(const Spot& at, const Sessions& sessions) {
 void CheckCookie(const Spot& at, const Sessions& sessions) {
   const std::string& cookie = sessions.cookie();
   if (sessions.affinity() == Sessions::AFFINITY_NONE) {
-    if (!cookie.empty()) at.Fail("affinity none uses no cookie; remove it");
+    if (!cookie.empty()) at.Fail("affinity none uses no cookie; remove the key");
   } else if (cookie.empty() || cookie.size() > kLongestCookie || !OnlyAlnumAnd("_-.", cookie)) {
     at.Fail("must be 1 to 63 letters, digits, '_', '-' and '.'");
   }
@@ -156,7 +159,8 @@ void CheckIdentity(const Spot& at, const v1::IdentityDescription& identity) {
   std::set<std::string> seen;
   for (int i = 0; i < identity.may_differ_size(); ++i) {
     const std::string& pattern = identity.may_differ(i);
-    if (pattern.empty()) may_differ[i].Fail("is empty and would let everything differ; remove it");
+    if (pattern.empty())
+      may_differ[i].Fail("is an empty pattern, which would allow any difference between nodes; remove it");
     CheckPattern(may_differ[i], pattern);
     if (!seen.insert(pattern).second) may_differ[i].Fail(pattern, " is given twice; remove one");
   }

@@ -12,7 +12,7 @@ namespace jettyfleet {
 void CheckRequest(const Spot& at, const v1::HttpRequest& request, bool inherits_credentials) {
   if (const std::optional<RequestProblem> problem = FindRequestProblem(request)) at[problem->key].Fail(problem->what);
   if (HasPlaceholders(request) && request.credentials().empty() && !inherits_credentials) {
-    at["credentials"].Fail("is missing; name the file that fills in ${user}, ${password} or ${secret}");
+    at["credentials"].Fail("is missing; specify the credentials file that supplies ${user}, ${password} or ${secret}");
   }
 }
 
@@ -36,7 +36,7 @@ void CheckTrafficRequests(const Spot& at, const v1::TrafficDescription& traffic)
   }
   const bool has_login = login.has_value() || !traffic.url_login_key().empty();
   if (has_login && !traffic.credentials().empty())
-    at["credentials"].Fail("url also contains a login; remove one of them");
+    at["credentials"].Fail("url also contains a login; remove either that login or this key");
 
   v1::HttpRequest defaults;
   defaults.set_path("/");

@@ -57,7 +57,7 @@ void CheckOperations(const Spot& at, const v1::ResourceDescription& resource) {
 }
 
 void CheckPorts(const Spot& at, const v1::ResourceDescription& resource) {
-  if (resource.ports_size() == 0) at.Fail("is empty; name the ports that the unit binds");
+  if (resource.ports_size() == 0) at.Fail("is empty; list the ports that the unit listens on");
   if (!CheckCount(at, resource.ports_size(), kMostPorts, "ports")) return;
   std::set<uint32_t> seen;
   for (int i = 0; i < resource.ports_size(); ++i) {
@@ -82,7 +82,7 @@ void CheckHealth(const Spot& at, const v1::ResourceDescription& resource) {
   if (!resource.has_health()) at.Fail("is missing; add an HTTP health check");
   CheckRange(at["port"], health.port(), 1, 65535);
   if (!absl::c_linear_search(resource.ports(), health.port())) {
-    at["port"].Fail(health.port(), " is not among the resource's ports; add it there");
+    at["port"].Fail(health.port(), " is not among the resource's ports; add it to 'ports'");
   }
   CheckRequest(at, HealthRequestOf(health), /*inherits_credentials=*/false);
   CheckRange(at["status"], health.status(), 100, 599);

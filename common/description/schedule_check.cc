@@ -32,7 +32,7 @@ void CheckScenarios(const Spot& at, const v1::ScheduleDescription& schedule) {
     if (scenario == nullptr) return at[i].Fail("is not a drill scenario that this version supports");
     if (!seen.insert(schedule.scenarios(i)).second) return at[i].Fail(scenario->name, " is given twice");
     if (scenario->may_fence && !schedule.has_fencing()) {
-      at[i].Fail(scenario->name, " can get a node fenced; to allow that, add fencing: {by: WHO, reason: WHY}");
+      at[i].Fail(scenario->name, " can cause a node to be fenced; to allow that, add fencing: {by: WHO, reason: WHY}");
     }
   }
 }
@@ -88,7 +88,7 @@ void CheckSchedules(const Spot& at, const v1::ClusterDescription& description) {
     CheckDate(item["from"], blackout.from());
     CheckDate(item["until"], blackout.until());
     // Dates of this form are in the order of their letters.
-    if (blackout.until() < blackout.from()) item["until"].Fail("is before the first day");
+    if (blackout.until() < blackout.from()) item["until"].Fail("must not be earlier than 'from'");
     CheckText(item["reason"], blackout.reason());
   }
   if (!description.has_drilled_every()) return;

@@ -63,7 +63,7 @@ void CheckNodes(const Spot& at, const Names& nodes, const Names& of_cluster = {}
   }
   for (int i = 0; i < nodes.size(); ++i) {
     if (of_cluster.empty() || absl::c_linear_search(of_cluster, nodes[i])) continue;
-    at[i].Fail(nodes[i], " is not among the cluster's nodes; add it there or remove it here");
+    at[i].Fail(nodes[i], " is not among the cluster's nodes; add it to the top-level 'nodes' or remove this entry");
   }
 }
 
@@ -84,7 +84,7 @@ void CheckCheckPort(const Spot& at, const v1::ClusterDescription& description, c
     at["notices_within"].Fail("must be 1s to 5m");
   }
   if (!balancer.backend().empty() || !balancer.servers().empty()) {
-    at["check_port"].Fail("is for load balancers without an agent; leave out backend and servers");
+    at["check_port"].Fail("is only for load balancers without an agent; remove the keys 'backend' and 'servers'");
   }
   if (NodesFor(description, resource).empty()) {
     at["check_port"].Fail("requires a list of nodes; add the top-level key 'nodes'");
@@ -155,7 +155,8 @@ void CheckResources(const Spot& at, const v1::ClusterDescription& description) {
       at[i]["name"].Fail(resource.name(), " is already the name of another resource");
     const auto [unit, first_with_unit] = units.emplace(resource.unit(), resource.name());
     if (!first_with_unit && resource.unit() == kAutoUnit) {
-      at[i]["unit"].Fail("auto is also set for ", unit->second, " and would find the same unit; name both units");
+      at[i]["unit"].Fail("auto is also set for ", unit->second,
+                         ", so both resources would get the same unit; specify both units by name");
     }
     if (!first_with_unit) at[i]["unit"].Fail(resource.unit(), " is already the unit of resource ", unit->second);
     for (int j = 0; j < resource.ports_size() && !at.failed(); ++j) {
@@ -180,14 +181,15 @@ void CheckServers(const Spot& at, const v1::ClusterDescription& description, con
     CheckName(at[node], node);
     if (!wanted.empty() && !absl::c_linear_search(wanted, node)) {
       const std::string whose = resource.nodes().empty() ? "the cluster's nodes" : "the nodes of " + resource.name();
-      at[node].Fail(node, " is not among ", whose, "; add it there or remove it here");
+      at[node].Fail(node, " is not among ", whose, "; add it to 'nodes' or remove this entry");
     }
     CheckProxyName(at[node], server);
     if (!seen.insert(server).second) at[node].Fail("server ", server, " is already assigned to another node");
   }
   for (const std::string& node : wanted) {
     if (!servers.contains(node) && balancer.check_port() == 0) {
-      at.Fail("node ", node, " has no server here, so it cannot be drained; add one");
+      at.Fail("node ", node,
+              " has no server on this load balancer, so it cannot be drained; add a server for the node");
     }
   }
 }

@@ -48,7 +48,7 @@ int ReadWord(YamlFile& file, const YamlNode& node, const std::string& path, absl
   }
   file.Fail(
       node.at, path,
-      absl::StrCat(QuoteInput(given), " is not known here; use one of ",
+      absl::StrCat(QuoteInput(given), " is not a valid value; use one of ",
                    absl::StrJoin(words, ", ", [](std::string* out, const YamlWord& word) { *out += word.word; })));
   return 0;
 }

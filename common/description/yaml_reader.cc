@@ -79,7 +79,7 @@ YamlMap::YamlMap(YamlFile& file, const YamlNode& node, std::string path, const s
     file_.Note(PathOf(key.text), key.at);
     if (std::find(keys.begin(), keys.end(), absl::string_view(key.text)) == keys.end()) {
       RefuseTemplateVariable(file_, key, path_);
-      file_.Fail(key.at, key.text, absl::StrCat("is not known here; valid keys are ", absl::StrJoin(keys, ", ")));
+      file_.Fail(key.at, key.text, absl::StrCat("is not recognised; valid keys are ", absl::StrJoin(keys, ", ")));
     }
   }
 }

@@ -301,9 +301,11 @@ absl::StatusOr<YamlNode> WithoutAnchorKeys(YamlNode root, absl::string_view file
       root.keys.push_back(std::move(keys[i]));
       root.values.push_back(std::move(values[i]));
     } else if (const YamlNode* const stray = FindUnanchored(values[i])) {
-      return YamlError(file, stray->at,
-                       absl::StrCat("key ", QuoteInput(keys[i].text),
-                                    ": this value has no anchor (&) and would be ignored; add one or move the value"));
+      return YamlError(
+          file, stray->at,
+          absl::StrCat(
+              "key ", QuoteInput(keys[i].text),
+              ": this value has no anchor (&) and would be ignored; add an anchor, or move the value to another key"));
     }
   }
   return root;
@@ -319,7 +321,8 @@ absl::StatusOr<YamlNode> ReadSingleDocument(YAML::Parser& parser, absl::string_v
     if (count > kMaxDocuments) return YamlError(file, document.at, "a stray ',' or too many '---' lines");
     if (document.kind == YamlNode::Kind::kNull) continue;
     if (root.has_value()) {
-      return SyntaxError(text, file, document.at, "more than one document (---) in the file; use one file for each");
+      return SyntaxError(text, file, document.at,
+                         "more than one document (---) in the file; put each document in its own file");
     }
     root = std::move(document);
   }

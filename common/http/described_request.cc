@@ -76,14 +76,13 @@ std::string HeadersProblem(const v1::HttpRequest& request) {
       return "must map header names to values, such as X-Forwarded-Proto: https";
     }
     if (absl::EqualsIgnoreCase(name, "Authorization") && !ContainsPlaceholder(value)) {
-      return "must not contain Authorization, a secret; put it in a file and name that under 'credentials'; for a "
-             "token, "
-             "write Authorization: \"Bearer ${secret}\"";
+      return "must not contain a literal Authorization value. Put the secret in a file, and set 'credentials' to the "
+             "file's name. For a token, write Authorization: \"Bearer ${secret}\"";
     }
     const bool is_framing =
         absl::EqualsIgnoreCase(name, "Content-Length") || absl::EqualsIgnoreCase(name, "Transfer-Encoding");
     if (is_framing && !request.data().empty()) {
-      return absl::StrCat("must not contain ", name, ", which is derived from data");
+      return absl::StrCat("must not contain ", name, ", which is set automatically from 'data'");
     }
   }
   return "";
@@ -165,13 +164,13 @@ std::optional<RequestProblem> FindRequestProblem(const v1::HttpRequest& request)
     }
   }
   if (request.status() != 0 && (request.status() < 100 || request.status() > 599)) {
-    return RequestProblem{"status", absl::StrCat(request.status(), " is out of range; give 100 to 599")};
+    return RequestProblem{"status", absl::StrCat(request.status(), " is out of range; use 100 to 599")};
   }
   if (const auto expected = ExpectedResponse::Of(request); !expected.ok()) {
     return RequestProblem{"text", std::string(expected.status().message())};
   }
   if (request.method() == "HEAD" && !request.text().empty()) {
-    return RequestProblem{"text", "cannot be found in a response to HEAD, which has no body; use GET"};
+    return RequestProblem{"text", "cannot be used with HEAD, because the response has no body; use GET"};
   }
   return std::nullopt;
 }
@@ -215,7 +214,7 @@ absl::StatusOr<PreparedRequest> PrepareRequest(const v1::HttpRequest& request,
   if (!credentials_text.has_value()) {
     if (!HasPlaceholders(request)) return prepared;
     return absl::FailedPreconditionError(
-        absl::StrCat(RequestName(request), " has ${user}, ${password} or ${secret}, but names no credentials"));
+        absl::StrCat(RequestName(request), " uses ${user}, ${password} or ${secret}, but 'credentials' is not set"));
   }
   const absl::StatusOr<std::string> line = CredentialsLine(request, *credentials_text);
   if (!line.ok()) return line.status();

@@ -32,7 +32,7 @@ absl::StatusOr<ExpectedResponse> ExpectedResponse::Of(const v1::HttpRequest& req
   options.set_max_mem(kMaxCompiledTextBytes);
   expected.text_ = std::make_shared<const RE2>(request.text(), options);
   if (expected.text_->ok()) return expected;
-  return absl::InvalidArgumentError(absl::StrCat("is not a regular expression (RE2): ", expected.text_->error()));
+  return absl::InvalidArgumentError(absl::StrCat("is not a valid regular expression (RE2): ", expected.text_->error()));
 }
 
 bool ExpectedResponse::AcceptsStatus(unsigned status) const {
@@ -49,7 +49,7 @@ std::string ExpectedResponse::Mismatch(unsigned status, absl::string_view body,
   if (status_ != 0) absl::StrAppend(&line, ", expected ", status_);
   if (status != 401 && status != 403) return line;
   if (has_credentials_) return absl::StrCat(line, "; check the user and password of ", credentials_key);
-  return absl::StrCat(line, "; if it needs a login, set ", credentials_key);
+  return absl::StrCat(line, "; if the request needs a login, set ", credentials_key);
 }
 
 }  // namespace jettyfleet

@@ -26,7 +26,8 @@ int NoPassphrase(char*, int, int, void*) { return -1; }
 
 absl::StatusOr<absl::Time> ToTime(const ASN1_TIME* time) {
   tm broken_down;
-  if (ASN1_TIME_to_tm(time, &broken_down) != 1) return absl::InvalidArgumentError("its validity cannot be read");
+  if (ASN1_TIME_to_tm(time, &broken_down) != 1)
+    return absl::InvalidArgumentError("the certificate's validity period cannot be read");
   return absl::FromTimeT(timegm(&broken_down));
 }
 
@@ -40,9 +41,10 @@ std::string NameText(const X509_NAME* name) {
 
 absl::StatusOr<std::string> SerialText(const X509* certificate) {
   const BignumPtr number(ASN1_INTEGER_to_BN(X509_get0_serialNumber(certificate), nullptr));
-  if (number == nullptr || BN_is_negative(number.get())) return absl::InvalidArgumentError("its serial cannot be read");
+  if (number == nullptr || BN_is_negative(number.get()))
+    return absl::InvalidArgumentError("the certificate's serial number cannot be read");
   char* const digits = BN_bn2hex(number.get());
-  if (digits == nullptr) return absl::InvalidArgumentError("its serial cannot be read");
+  if (digits == nullptr) return absl::InvalidArgumentError("the certificate's serial number cannot be read");
   const std::string text = digits;
   OPENSSL_free(digits);
   return NormaliseSerial(text);
@@ -64,7 +66,8 @@ absl::Status ReadNames(X509* certificate, CertificateInfo* info) {
       ++uris;
     }
   }
-  if (uris > 1) return absl::InvalidArgumentError("it has more than one URI name, so its identity is ambiguous");
+  if (uris > 1)
+    return absl::InvalidArgumentError("the certificate has more than one URI name, so its identity is ambiguous");
   return absl::OkStatus();
 }
 
@@ -102,7 +105,7 @@ absl::StatusOr<KeyPtr> ParseKey(absl::string_view pem) {
   KeyPtr key(PEM_read_bio_PrivateKey(MemoryReader(pem).get(), nullptr, NoPassphrase, nullptr));
   if (key != nullptr) return key;
   return absl::InvalidArgumentError(
-      absl::StrCat("not a private key in PEM form without passphrase (", OpensslProblem(), ")"));
+      absl::StrCat("not an unencrypted private key in PEM format (", OpensslProblem(), ")"));
 }
 
 absl::StatusOr<CertificateInfo> Inspect(X509* certificate) {

@@ -81,7 +81,7 @@ absl::StatusOr<IssuedFiles> Issue(const std::string& directory, Identity identit
   if (validity->not_after > own->not_after) {
     return absl::FailedPreconditionError(absl::StrCat(
         "the CA in ", directory, " expires on ", absl::FormatTime("%Y-%m-%d", own->not_after, absl::UTCTimeZone()),
-        ", before the certificate would; use a smaller --days or create a new CA"));
+        ", earlier than the new certificate would expire; use a smaller --days or create a new CA"));
   }
   const absl::StatusOr<std::string> fleet = FleetOf(authority->certificate_pem);
   if (!fleet.ok()) return fleet.status();

@@ -160,8 +160,8 @@ absl::StatusOr<std::vector<IssuedCertificate>> DenyName(const std::string& direc
   }
   if (!denied.empty()) return denied;
   return absl::NotFoundError(absl::StrCat(directory,
-                                          "/issued has no valid certificate of that name; `jettyfleet pki list` "
-                                          "shows all, and --serial revokes one that is not listed"));
+                                          "/issued has no valid certificate of that name; `jettyfleet pki list` shows "
+                                          "all certificates. To revoke an unlisted certificate, use --serial"));
 }
 
 absl::Status AllowSerial(const std::string& directory, const std::string& serial) {
@@ -187,7 +187,7 @@ absl::StatusOr<std::vector<IssuedCertificate>> AllowName(const std::string& dire
   }
   if (!allowed.empty()) return allowed;
   return absl::NotFoundError(
-      absl::StrCat(directory, "/issued has no certificate of that name; `jettyfleet pki list` shows all"));
+      absl::StrCat(directory, "/issued has no certificate of that name; `jettyfleet pki list` shows all certificates"));
 }
 
 }  // namespace jettyfleet

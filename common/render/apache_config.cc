@@ -101,7 +101,8 @@ std::string ApacheMembersFile(const ProxiedBackend& backend) {
 
 absl::StatusOr<std::string> ApacheFiles(const ProxiedBackend& backend) {
   if (backend.name == "manager") {
-    return CannotRender("load_balancers", "the file of the backend would replace manager.conf; give it another name");
+    return CannotRender("load_balancers",
+                        "the file generated for backend 'manager' would overwrite manager.conf; rename the backend");
   }
   return absl::StrCat(ApacheBalancerFile(backend), ApacheMembersFile(backend),
                       ConfigFileHeading(backend.name + ".proxy"),

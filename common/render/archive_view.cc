@@ -51,13 +51,15 @@ std::string RenderPush(const v1::PushArchiveResponse& response) {
 }
 
 std::string RenderRemoval(const v1::RemoveArchiveResponse& response) {
-  const std::string freed = response.freed_bytes() == 0 ? "its content is also stored under another name and stays"
-                                                        : absl::StrCat(BytesText(response.freed_bytes()), " freed");
+  const std::string freed = response.freed_bytes() == 0
+                                ? "no space freed, because the same content is also stored under another name"
+                                : absl::StrCat(BytesText(response.freed_bytes()), " freed");
   return absl::StrCat(Named(response.removed()), " removed: ", freed, "\n");
 }
 
 std::string RenderEvidence(const v1::ListEvidenceResponse& response, bool colour) {
-  if (response.evidence().empty()) return "no evidence: no instance stopped answering while its unit was active\n";
+  if (response.evidence().empty())
+    return "no evidence has been saved; it is collected when an instance stops responding while its unit is active\n";
   Table table(
       {{"ID"}, {"CLUSTER"}, {"NODE"}, {"BEGAN"}, {"THREAD DUMPS", Align::kRight}, {"SIZE", Align::kRight}, {"WHY"}});
   for (const v1::HostEvidence& one : response.evidence()) {
@@ -70,7 +72,7 @@ std::string RenderEvidence(const v1::ListEvidenceResponse& response, bool colour
                   {BytesText(evidence.bytes())},
                   {evidence.why()}});
   }
-  return absl::StrCat(table.Render(colour), "read one with: jettyfleet evidence show ID\n");
+  return absl::StrCat(table.Render(colour), "view an entry with: jettyfleet evidence show ID\n");
 }
 
 }  // namespace jettyfleet

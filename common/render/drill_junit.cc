@@ -119,7 +119,7 @@ JunitCase WholeCase(const v1::OperationReport& report) {
     Judge(Result::kFailure, type, report.reason().empty() ? absl::StrCat(type, ", without a reason") : report.reason(),
           &out);
   } else if (report.traffic().requests() == 0) {
-    Judge(Result::kSkipped, "", "no traffic was sent, so it is unknown what clients experienced", &out);
+    Judge(Result::kSkipped, "", "no traffic was sent, so the impact on clients is unknown", &out);
   }
   return out;
 }

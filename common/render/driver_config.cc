@@ -28,15 +28,15 @@ ProxiedServer ProxiedServerAt(const std::string& node, const std::string& name, 
 absl::Status CheckProxiedAffinity(const ProxiedBackend& backend) {
   const std::string key = absl::StrCat("resources.", backend.resource.name(), ".sessions.");
   if (backend.affinity == v1::SessionsDescription::AFFINITY_COOKIE && backend.cookie == "JSESSIONID") {
-    return CannotRender(
-        key + "cookie",
-        "the load balancer would replace Jetty's session cookie; give another name, or affinity worker-name");
+    return CannotRender(key + "cookie",
+                        "the load balancer would replace Jetty's session cookie; choose another cookie name, or use "
+                        "affinity worker-name");
   }
   for (const ProxiedServer& server : backend.servers) {
     if (backend.affinity == v1::SessionsDescription::AFFINITY_WORKER_NAME && absl::StrContains(server.node, '.')) {
       return CannotRender(key + "affinity",
                           absl::StrCat("worker-name cannot be used with node ", server.node,
-                                       ": Jetty allows no '.' in a worker name; give affinity cookie"));
+                                       ": Jetty allows no '.' in a worker name; use affinity cookie"));
     }
   }
   return absl::OkStatus();
@@ -47,10 +47,10 @@ absl::StatusOr<ProxiedBackend> ProxiedBackendOf(const v1::ClusterDescription& de
   const std::string key = absl::StrCat("load_balancers.", balancer.host());
   const v1::ResourceDescription* const resource = ResourceNamed(description, balancer.resource());
   if (resource == nullptr || resource->ports().empty()) {
-    return CannotRender(key + ".resource", "names no resource that has a port");
+    return CannotRender(key + ".resource", "must name a resource that has a port");
   }
   if (absl::StrContains(balancer.backend(), ':')) {
-    return CannotRender(key + ".backend", "becomes part of a URL; give a name without ':'");
+    return CannotRender(key + ".backend", "must not contain ':', because the name is used in a URL");
   }
   const bool same_port = resource->health().port() == resource->ports(0);
   if (same_port && resource->health().proxy_protocol()) {
@@ -101,14 +101,14 @@ absl::StatusOr<std::string> RenderDriverBackends(const v1::ClusterDescription& d
     return CannotRender("load_balancers", absl::StrCat("has no entry with driver: ", driver, "; add one"));
   }
   if (texts.empty()) {
-    return CannotRender("load_balancers", absl::StrCat("has no host ", host, " with driver: ", driver, "; it has ",
-                                                       absl::StrJoin(hosts, ", ")));
+    return CannotRender("load_balancers", absl::StrCat("has no host ", host, " with driver: ", driver,
+                                                       "; the available hosts are ", absl::StrJoin(hosts, ", ")));
   }
   const auto& [first_host, first_text] = *texts.begin();
   for (const auto& [other_host, text] : texts) {
     if (text == first_text) continue;
-    return CannotRender("load_balancers",
-                        absl::StrCat(first_host, " and ", other_host, " differ; choose one with --host"));
+    return CannotRender("load_balancers", absl::StrCat(first_host, " and ", other_host,
+                                                       " need different configurations; choose one with --host"));
   }
   return first_text;
 }

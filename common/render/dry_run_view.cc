@@ -24,7 +24,7 @@ class Gates {
   Cell CellOf(const v1::PlannedVisit& visit) {
     if (visit.gate().empty()) return {"open", Tone::kGood};
     const std::string& first_there = nodes_.try_emplace(absl::StrJoin(visit.gate(), "\n"), visit.node()).first->second;
-    if (first_there != visit.node()) return {absl::StrCat("closed as for ", first_there), Tone::kBad};
+    if (first_there != visit.node()) return {absl::StrCat("closed, same reason as ", first_there), Tone::kBad};
     for (int i = 1; i < visit.gate_size(); ++i) {
       const bool is_new = told_.insert(visit.gate(i)).second;
       if (is_new) absl::StrAppend(&more_, "  also      ", Harmless(visit.gate(i)), "\n");
@@ -52,9 +52,10 @@ std::string Clients(const v1::PlannedVisit& visit, const v1::AddressMove& move, 
   const std::string address =
       move.resource().empty() ? move.address() : absl::StrCat(move.resource(), " (", move.address(), ")");
   const std::string requests = absl::StrCat(move.under_way(), move.under_way() == 1 ? " request" : " requests");
-  return absl::StrCat("  clients   ", Harmless(address), " is on ", Harmless(visit.node()), " and ",
-                      is_announced ? "moves first" : "is lost with it", "; ", requests,
-                      " in progress there would fail, and new ones wait until another node has it\n");
+  return absl::StrCat(
+      "  clients   ", Harmless(address), " is on ", Harmless(visit.node()), " and ",
+      is_announced ? "would be moved first" : "would go down with the node", "; ", requests,
+      " in progress would fail, and new requests would wait until another node takes over the address\n");
 }
 
 std::string Head(const char* when, const v1::OperationReport& report, bool colour) {
@@ -112,10 +113,10 @@ std::string RenderDryRun(const v1::DryRunDrillResponse& dry_run, bool colour) {
   const v1::DrillSpec& spec = dry_run.spec();
   std::string out = absl::StrCat(
       Harmless(absl::StrCat("drill ", ScenarioName(spec.scenario()), " of ", spec.resource(), " on ", spec.cluster())),
-      ", one node at a time; nothing was done\n");
+      ", one node at a time; dry run, nothing was changed\n");
   if (const ScenarioDefinition* const scenario = FindScenario(spec.scenario())) {
     const absl::string_view happens =
-        absl::StripPrefix(scenario->happens, spec.without_drain() ? "its server is drained, then " : "");
+        absl::StripPrefix(scenario->happens, spec.without_drain() ? "the node is drained, then " : "");
     absl::StrAppend(&out, NoDrainWarning(spec), "  happens   ", happens, "\n  ended by  ", scenario->ended_by, "\n");
   }
   Table table({{""}, {"NODE"}, {"ROLE"}, {"PACEMAKER WOULD"}, {"GATE NOW"}});

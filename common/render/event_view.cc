@@ -25,7 +25,7 @@ Cell OutcomeCell(v1::ActionResult::Outcome outcome) {
 absl::string_view CauseName(v1::StopRequested::Cause cause) {
   switch (cause) {
     case v1::StopRequested::CAUSE_OPERATOR:
-      return "the operator asked for it";
+      return "requested by an operator";
     case v1::StopRequested::CAUSE_BUDGET:
       return "the budget is exceeded";
     case v1::StopRequested::CAUSE_GATE:
@@ -39,7 +39,7 @@ absl::string_view CauseName(v1::StopRequested::Cause cause) {
     case v1::StopRequested::CAUSE_CONNECTIONS:
       return "clients would be cut off";
     case v1::StopRequested::CAUSE_WINDOW:
-      return "its window is closing";
+      return "the schedule's window is closing";
     case v1::StopRequested::CAUSE_ALERT:
       return "an alert is firing";
     case v1::StopRequested::CAUSE_ALERTS_UNKNOWN:
@@ -75,7 +75,7 @@ std::string MarkWords(const v1::MarkReleases& marks) {
 
 std::string DaemonWords(v1::KillDaemon::Daemon daemon) {
   const std::string name = DaemonName(daemon);
-  return name.empty() ? "a daemon that this version does not know" : name;
+  return name.empty() ? "a daemon unknown to this version of jettyfleet" : name;
 }
 
 std::string ActionWords(const v1::Action& action) {
@@ -145,15 +145,15 @@ std::string ActionWords(const v1::Action& action) {
     case v1::Action::kMarkReleases:
       return MarkWords(action.mark_releases());
     case v1::Action::kRestoreNodeOut:
-      return "keep the cluster stopped on it, as before it was reinstalled";
+      return "keep cluster services stopped, as they were before the node was reinstalled";
     case v1::Action::kReturnNode:
-      return "start the cluster on it again";
+      return "start the node's cluster services again";
     case v1::Action::kMaintainNode:
       return absl::StrCat("begin task ", action.maintain_node().task().name());
     case v1::Action::kPlanTask:
-      return absl::StrCat("ask what task ", action.plan_task().task(), " would do");
+      return absl::StrCat("preview what task ", action.plan_task().task(), " would do");
     case v1::Action::kStopUnit:
-      return absl::StrCat("stop unit ", action.stop_unit().unit(), " behind the cluster's back");
+      return absl::StrCat("stop unit ", action.stop_unit().unit(), " directly, bypassing Pacemaker");
     case v1::Action::kKillUnit:
       return absl::StrCat("kill the main process of unit ", action.kill_unit().unit());
     case v1::Action::kFreezeUnit:
@@ -181,7 +181,7 @@ std::string ActionWords(const v1::Action& action) {
       break;
   }
   const std::optional<ArmedFault> armed = ArmedBy(action);
-  if (!armed.has_value()) return "an action that this version does not know";
+  if (!armed.has_value()) return "perform an action unknown to this version of jettyfleet";
   return absl::StrCat("begin ", KindOf(armed->fault), armed->unit.has_value() ? " for unit " : "",
                       armed->unit.value_or(""));
 }
@@ -350,8 +350,8 @@ Cell EventWords(const v1::JournalRecord& event) {
     case v1::JournalRecord::kTransitionPredicted:
       return Predicted(event.transition_predicted());
     case v1::JournalRecord::kAlertBaselineTaken:
-      return {absl::StrCat("alerts.stop_on is watched; ", event.alert_baseline_taken().series_size(),
-                           " series from before the start will be ignored")};
+      return {absl::StrCat("monitoring the alerts in alerts.stop_on; ", event.alert_baseline_taken().series_size(),
+                           " alert series from before the operation will be ignored")};
     case v1::JournalRecord::kAlertsUnwatched:
       return {absl::StrCat("alerts are not watched: ", event.alerts_unwatched().problem()), Tone::kUnknown};
     case v1::JournalRecord::kUnitFailed:
@@ -376,7 +376,7 @@ Cell EventWords(const v1::JournalRecord& event) {
     case v1::JournalRecord::KIND_NOT_SET:
       break;
   }
-  return {"an event of a kind that this version does not know", Tone::kUnknown};
+  return {"an event type unknown to this version of jettyfleet", Tone::kUnknown};
 }
 
 std::string RenderEvent(const v1::JournalRecord& event, bool colour) {

@@ -114,8 +114,9 @@ std::string RenderDiscovery(const v1::DiscoverResponse& response, bool colour) {
                   {absl::StrCat(unit.drop_ins_size())},
                   {JavaPorts(unit)}});
   }
-  out += units.empty() ? absl::StrCat(kIndent, "no Jetty unit was found, and no unit whose JVM listens on a port\n")
-                       : units.Render(colour, kIndent);
+  out += units.empty()
+             ? absl::StrCat(kIndent, "no Jetty unit was found, nor any other unit with a JVM listening on a port\n")
+             : units.Render(colour, kIndent);
   Table resources({{"RESOURCE"}, {"AGENT"}, {"MONITOR"}, {"CLONE"}, {"META"}});
   for (const v1::PrimitiveFact& primitive : response.resources()) {
     std::vector<std::string> agent = {primitive.resource_class()};
@@ -131,7 +132,8 @@ std::string RenderDiscovery(const v1::DiscoverResponse& response, bool colour) {
                       {absl::StrJoin(meta, "; ")}});
   }
   out += "\n";
-  out += resources.empty() ? absl::StrCat(kIndent, "the cluster has no resource\n") : resources.Render(colour, kIndent);
+  out +=
+      resources.empty() ? absl::StrCat(kIndent, "the cluster has no resources\n") : resources.Render(colour, kIndent);
   if (!response.remarks().empty()) out += "\n";
   for (const std::string& remark : response.remarks()) {
     absl::StrAppend(&out, kIndent, "remark: ", Harmless(remark), "\n");

@@ -230,7 +230,7 @@ absl::StatusOr<std::string> AffinityLines(const Backend& backend) {
     if (absl::StrContains(node, '.')) {
       return Refused(absl::StrCat("resources.", backend.resource.name(), ".sessions.affinity"),
                      absl::StrCat("worker-name cannot be used with node ", node,
-                                  ": Jetty allows no '.' in a worker name; give affinity cookie"));
+                                  ": Jetty allows no '.' in a worker name; use affinity cookie"));
     }
     absl::StrAppend(&lines, "    use-server ", server, " if { req.cook(", cookie, ") -m end .", node, " }\n");
   }
@@ -277,7 +277,7 @@ absl::StatusOr<std::string> RenderHost(const v1::ClusterDescription& description
     if (balancer.host() != host || balancer.check_port() != 0 || !balancer.driver().empty()) continue;
     const v1::ResourceDescription* const resource = ResourceNamed(description, balancer.resource());
     if (resource == nullptr || resource->ports().empty()) {
-      return Refused(absl::StrCat("load_balancers.", host, ".resource"), "names no resource that has a port");
+      return Refused(absl::StrCat("load_balancers.", host, ".resource"), "must name a resource that has a port");
     }
     const absl::StatusOr<std::string> backend =
         RenderBackend({description, balancer, *resource, {balancer.servers().begin(), balancer.servers().end()}});
@@ -295,12 +295,13 @@ absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& descript
     if (balancer.check_port() == 0 && balancer.driver().empty()) hosts.insert(balancer.host());
   }
   if (hosts.empty() && !description.load_balancers().empty()) {
-    return Refused("load_balancers", "has no HAProxy; each entry has a driver or a check port");
+    return Refused("load_balancers", "has no HAProxy entry; every entry sets 'driver' or 'check_port'");
   }
   if (hosts.empty()) return Refused("load_balancers", "is empty; describe where HAProxy runs and what its servers are");
   if (!host.empty()) {
     if (!hosts.contains(host)) {
-      return Refused("load_balancers", absl::StrCat("has no host ", host, "; it has ", absl::StrJoin(hosts, ", ")));
+      return Refused("load_balancers",
+                     absl::StrCat("has no host ", host, "; the available hosts are ", absl::StrJoin(hosts, ", ")));
     }
     return RenderHost(description, host);
   }
@@ -310,7 +311,8 @@ absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& descript
     const absl::StatusOr<std::string> text = RenderHost(description, other);
     if (!text.ok()) return text;
     if (*text != *first) {
-      return Refused("load_balancers", absl::StrCat(*hosts.begin(), " and ", other, " differ; choose one with --host"));
+      return Refused("load_balancers", absl::StrCat(*hosts.begin(), " and ", other,
+                                                    " need different configurations; choose one with --host"));
     }
   }
   return first;

@@ -61,13 +61,13 @@ std::string RolloutEntries(const v1::OperationReport& report) {
 
 std::string OldAndNewTraffic(const v1::OperationReport& report) {
   const Table table = OldAndNewTrafficTable(report);
-  return table.empty() ? "" : HtmlTable(table, "As HAProxy counts them, without the test traffic");
+  return table.empty() ? "" : HtmlTable(table, "Requests counted by HAProxy, excluding test traffic");
 }
 
 std::string Traffic(const v1::OperationReport& report) {
-  std::string out = report.has_traffic()
-                        ? HtmlTable(TrafficTable(report), "While each node was out of service, and in total")
-                        : "<p>No traffic was sent, so it is unknown what clients experienced.</p>\n";
+  std::string out = report.has_traffic() ? HtmlTable(TrafficTable(report),
+                                                     "Test traffic while each node was out of service, and in total")
+                                         : "<p>No traffic was sent, so the impact on clients is unknown.</p>\n";
   for (const std::string& line : TrafficNotes(report)) absl::StrAppend(&out, "<p>", HtmlText(line), "</p>\n");
   for (const std::string& line : RealTrafficNotes(report)) absl::StrAppend(&out, "<p>", HtmlText(line), "</p>\n");
   return out;
@@ -121,9 +121,10 @@ std::string ReportBody(const v1::OperationReport& report, absl::Time now) {
   const Table others = ApplicationsTable(report);
   const std::vector<std::string> moves = MoveNotes(report);
   absl::StrAppend(
-      &out, HtmlSection("Other applications",
-                        absl::StrCat(others.empty() ? "" : HtmlTable(others, "Times are the longest of all nodes"),
-                                     HtmlList(moves))));
+      &out, HtmlSection(
+                "Other applications",
+                absl::StrCat(others.empty() ? "" : HtmlTable(others, "Each time shown is the maximum across all nodes"),
+                             HtmlList(moves))));
   absl::StrAppend(&out, HtmlSection("Audits", Preformatted(RenderAudits(report, /*colour=*/false))),
                   HtmlSection("Remarks", HtmlList({report.remarks().begin(), report.remarks().end()})));
   if (!report.seconds().rows().empty()) {

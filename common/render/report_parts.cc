@@ -95,7 +95,7 @@ std::vector<std::string> KeptOutLines(const v1::OperationReport& report) {
   for (const std::string& node : report.kept_out()) {
     lines.push_back(
         absl::StrCat(node, " was left out of rotation",
-                     is_rolled_back ? " until the rollback" : "; 'jettyfleet status' shows whether it still is"));
+                     is_rolled_back ? " until the rollback" : "; 'jettyfleet status' shows its current state"));
   }
   return lines;
 }

@@ -226,7 +226,7 @@ std::string RenderReport(const v1::OperationReport& report, absl::Time now, bool
     absl::StrAppend(&out, TrafficTable(report).Render(colour, kIndent));
     for (const std::string& note : TrafficNotes(report)) absl::StrAppend(&out, kIndent, Harmless(note), "\n");
   } else {
-    absl::StrAppend(&out, kIndent, "no traffic was sent, so it is unknown what clients experienced\n");
+    absl::StrAppend(&out, kIndent, "no traffic was sent, so the impact on clients is unknown\n");
   }
   if (const Table real = RealTrafficTable(report); !real.empty()) {
     absl::StrAppend(&out, "\n", real.Render(colour, kIndent));
@@ -306,11 +306,11 @@ std::vector<std::string> MoveNotes(const v1::OperationReport& report) {
       if (!other.undescribed()) continue;
       const std::string went = other.instance_went_to().empty() ? "has not started again"
                                : other.instance_went_to() == node.node()
-                                   ? "came back with it"
+                                   ? "returned with that node"
                                    : absl::StrCat("went to ", other.instance_went_to());
-      notes.push_back(absl::StrCat(
-          other.resource(), ", which is not described, left ", node.node(), " and ", went,
-          other.has_away() ? absl::StrCat("; it was down for ", SpanText(FromProto(other.away()))) : ""));
+      notes.push_back(
+          absl::StrCat(other.resource(), ", which is not in the description, left ", node.node(), " and ", went,
+                       other.has_away() ? absl::StrCat("; it was down for ", SpanText(FromProto(other.away()))) : ""));
     }
   }
   return notes;

@@ -161,7 +161,8 @@ std::string SickText(const v1::PlanRolloutResponse& plan) {
   }
   if (sick > 0) absl::StrAppend(&out, "Nodes that are not serving go first, without a drain.");
   if (sick > 1)
-    absl::StrAppend(&out, " If the first one then serves, the others follow together; if not, the rollout stops.");
+    absl::StrAppend(
+        &out, " If the first of these nodes recovers, the rest are updated together; otherwise the rollout stops.");
   return sick > 0 ? absl::StrCat(out, "\n") : out;
 }
 
@@ -196,9 +197,10 @@ std::string RenderRolloutPlan(const v1::PlanRolloutResponse& plan, bool colour) 
       Harmless(absl::StrCat(RolloutWords(rollout), " on ", plan.spec().resource(), " of ", plan.spec().cluster())),
       ", ", AtOnceWords(plan), "\n", table.Render(colour, "  "), EstimateLine(plan), SickText(plan), UnseenText(plan));
   if (!plan.held_back().empty()) {
-    absl::StrAppend(
-        &out, Harmless(absl::StrCat("held back until brought up to date: ", absl::StrJoin(plan.held_back(), ", "))),
-        "\n");
+    absl::StrAppend(&out,
+                    Harmless(absl::StrCat("nodes that cannot run an instance until they are updated: ",
+                                          absl::StrJoin(plan.held_back(), ", "))),
+                    "\n");
   }
   if (rollout.restart_only()) return out;
   const auto has_it = std::count_if(
@@ -208,7 +210,8 @@ std::string RenderRolloutPlan(const v1::PlanRolloutResponse& plan, bool colour) 
     absl::StrAppend(&out, "nodes that already have this release are also restarted; use --node to select nodes\n");
   }
   if (rollout.cannot_go_back()) {
-    absl::StrAppend(&out, "earlier versions no longer work once this one has served; if it fails, the rollout ",
+    absl::StrAppend(&out,
+                    "once this version has served traffic, earlier versions no longer work; on failure, the rollout ",
                     rollout.on_failure() == v1::ON_FAILURE_ROLLBACK ? "rolls back anyway, as requested\n"
                     : rollout.on_failure() == v1::ON_FAILURE_PAUSE  ? "pauses\n"
                                                                     : "stops\n");

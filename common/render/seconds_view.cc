@@ -123,8 +123,9 @@ std::string RenderSeconds(const v1::TrafficSeconds& seconds, bool colour) {
   if (seconds.rows().empty()) {
     return absl::StrCat(kIndent, "no per-second data: no traffic was sent, or the data was not kept\n");
   }
-  return absl::StrCat(SecondsTable(seconds).Render(colour, kIndent), kIndent,
-                      "> marks the start of a step. A row for several seconds shows their highest P50 and P99.\n");
+  return absl::StrCat(
+      SecondsTable(seconds).Render(colour, kIndent), kIndent,
+      "> marks the start of a step. A row that covers several seconds shows the highest P50 and P99.\n");
 }
 
 }  // namespace jettyfleet

@@ -128,8 +128,8 @@ std::string FailedActions(const v1::ClusterStatus& cluster) {
 std::string MixedVersions(const v1::ClusterStatus& cluster) {
   for (const v1::HostStatus& host : cluster.nodes()) {
     if (!host.connected() || host.host() != cluster.dc() || !host.report().cluster().mixed_versions()) continue;
-    return absl::StrCat(kIndent, "an upgrade of Pacemaker is not finished: the nodes run different versions, and one ",
-                        "with an older version that leaves the cluster may not be able to rejoin\n");
+    return absl::StrCat(kIndent, "an upgrade of Pacemaker is not finished: the nodes run different versions. A node ",
+                        "with an older version may not be able to rejoin if it leaves the cluster\n");
   }
   return "";
 }
@@ -166,9 +166,10 @@ std::vector<std::string> QuarantinedLines(const v1::ClusterStatus& cluster) {
     // The cluster's problems mention such a node.
     if (node.has_clients()) continue;
     const std::string start = absl::StrCat(node.node(), " gets no traffic for ", node.resource());
-    lines.push_back(node.problem().empty() ? absl::StrCat(start, " until it has passed its smoke test")
-                                           : absl::StrCat(start, ": ", node.problem(), "; 'jettyfleet node back ",
-                                                          node.node(), "' tests it again and returns it"));
+    lines.push_back(node.problem().empty()
+                        ? absl::StrCat(start, " until it has passed its smoke test")
+                        : absl::StrCat(start, ": ", node.problem(), "; 'jettyfleet node back ", node.node(),
+                                       "' repeats the test and, if it passes, returns the node to service"));
   }
   return lines;
 }
@@ -286,7 +287,8 @@ std::string RenderCluster(const v1::ClusterStatus& cluster, const std::string& c
   const bool heard = std::any_of(cluster.nodes().begin(), cluster.nodes().end(),
                                  [](const v1::HostStatus& host) { return host.connected(); });
   if (heard && cluster.description().resources().empty()) {
-    absl::StrAppend(&out, "\n", kIndent, "not described yet; run: jettyfleet apply -f cluster.yaml\n");
+    absl::StrAppend(&out, "\n", kIndent,
+                    "no description has been applied yet; run: jettyfleet apply -f cluster.yaml\n");
   }
   if (cluster.operation_paused()) {
     absl::StrAppend(&out, "\n", kIndent, "paused: ", Harmless(cluster.running_operation()),
@@ -326,7 +328,7 @@ std::string RenderStatus(const v1::GetStatusResponse& response, bool colour) {
     const std::string note = CertificateNote(response.certificate_ends_at(), now);
     if (!note.empty()) {
       absl::StrAppend(&out, "\n", Paint("the coordinator's ", Tone::kBad, colour), Paint(note, Tone::kBad, colour),
-                      "; agents and clients refuse it after that. Renew it with 'jettyfleet pki renew --dir "
+                      "; agents and clients reject an expired certificate. Renew it with 'jettyfleet pki renew --dir "
                       "/etc/jettyfleet/authority --out new'\n");
     }
   }

@@ -144,7 +144,7 @@ std::vector<std::string> TaskNotes(const v1::OperationReport& report) {
                                  StartCommand(report, "reboot", waiting)));
   }
   if (!left.empty() && report.spec().rollout().task().has_by_hand()) {
-    notes.push_back("not done; once the cause is fixed, repeat the 'node out' command");
+    notes.push_back("the operation did not complete; once the cause is fixed, repeat the 'node out' command");
   } else if (!left.empty()) {
     notes.push_back(absl::StrCat("not done: ", absl::StrJoin(left, ", "), "; once the cause is fixed, run ",
                                  StartCommand(report, task, left)));

@@ -88,8 +88,8 @@ std::string RenderFleet(const v1::FleetOperation& operation, bool colour) {
                    Count(operation.parts_size(), "cluster"), ": ", Paint(StateCell(operation.state()), colour),
                    operation.reason().empty() ? "" : ": ", Harmless(operation.reason()), "\n");
   if (!operation.paused_by().empty()) {
-    absl::StrAppend(&out, kIndent, "paused by ", Harmless(operation.paused_by()), "; jettyfleet rollout resume ",
-                    Harmless(operation.id()), "\n");
+    absl::StrAppend(&out, kIndent, "paused by ", Harmless(operation.paused_by()),
+                    "; continue with: jettyfleet rollout resume ", Harmless(operation.id()), "\n");
   }
   if (watched) {
     absl::StrAppend(&out, kIndent, "wave ", operation.wave(), " watched since ",

@@ -66,7 +66,9 @@ Part Drills(const v1::YearReport& report) {
                     ObjectiveCell(drills)});
     }
   }
-  return {"Drills", "Measured from when a node was allowed to return until its load balancer sent it traffic.",
+  return {"Drills",
+          "Return time runs from when a node was allowed back into service until it received traffic from its load "
+          "balancer.",
           std::move(table), "No cluster was drilled."};
 }
 
@@ -110,7 +112,7 @@ std::vector<Part> PartsOf(const v1::YearReport& report) {
       {"Patch nights", "", OperationsOf(report, "FAILED REQUESTS", &v1::ClusterYear::patch_nights, failed_requests),
        "None."},
       {"Failures and rollbacks", "", OperationsOf(report, "REASON", &v1::ClusterYear::failures, reason), "Nothing."},
-      {"Consent to fencing", "Nodes might have been fenced during these.",
+      {"Consent to fencing", "These operations were allowed to fence nodes.",
        OperationsOf(report, "ALLOWED BY", &v1::ClusterYear::with_fencing, consent), "None: no drill allowed fencing."}};
 }
 

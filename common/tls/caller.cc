@@ -135,7 +135,7 @@ absl::StatusOr<Caller> CallerOf(const grpc::ServerContextBase& context) {
   }
   const std::vector<grpc::string_ref> pem = peer->FindPropertyValues(GRPC_X509_PEM_CERT_PROPERTY_NAME);
   if (pem.size() != 1) {
-    return absl::UnauthenticatedError("the connection does not present exactly one client certificate");
+    return absl::UnauthenticatedError("the connection must present exactly one client certificate");
   }
   absl::StatusOr<CertificateInfo> info = InspectCertificate(absl::string_view(pem[0].data(), pem[0].size()));
   if (!info.ok()) return absl::UnauthenticatedError(absl::StrCat("the client certificate: ", info.status().message()));

@@ -56,7 +56,7 @@ class FleetVerifier final : public ExternalCertificateVerifier {
       return Refuse(absl::StrCat("it belongs to fleet ", identity->fleet, ", not ", fleet_));
     }
     if (accepts_ == Accepts::kCoordinatorOnly && identity->role != Role::kCoordinator) {
-      return Refuse(absl::StrCat("it is ", DescribeIdentity(*identity), ", not the coordinator"));
+      return Refuse(absl::StrCat("it belongs to ", DescribeIdentity(*identity), ", not the coordinator"));
     }
     return grpc::Status::OK;
   }
@@ -132,7 +132,7 @@ absl::StatusOr<std::shared_ptr<grpc::ServerCredentials>> CoordinatorCredentials(
                                                                                 const std::string& directory) {
   if (const absl::Status served = ServeIdentity(own, directory); !served.ok()) {
     // On a full disk, too, a coordinator has to start: it undoes what is in force.
-    LogWarning(absl::StrCat("a new certificate will need a restart: ", served.message()));
+    LogWarning(absl::StrCat("the coordinator cannot load a renewed certificate without a restart: ", served.message()));
     return CoordinatorCredentials(own);
   }
   return ServerCredentialsFrom(std::make_shared<grpc::experimental::FileWatcherCertificateProvider>(

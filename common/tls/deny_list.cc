@@ -100,7 +100,7 @@ void DenyList::Follow() {
   view_.listed.merge(std::move(listed));
   const std::string where = text.ok() ? absl::StrCat(path_, ": ") : "";
   view_.problem = absl::Status(
-      read.code(), absl::StrCat("deny list ", where, read.message(), "; the last entries read stay in effect (",
+      read.code(), absl::StrCat("deny list ", where, read.message(), "; the previously loaded entries stay in effect (",
                                 view_.listed.size(), " denied)", WhatMends(read)));
   LogError(view_.problem.message());
 }

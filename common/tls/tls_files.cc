@@ -69,7 +69,7 @@ absl::Status CheckMaterial(const TlsFiles& files, const TlsMaterial& material, a
   if (!chain.ok()) {
     return Wrong("certificate", files.certificate,
                  absl::StrCat("not accepted by the CA in ", files.ca, ": ", chain.message(),
-                              "; take all three files from the same `jettyfleet pki issue`"));
+                              "; use the CA, certificate and key files from a single run of `jettyfleet pki issue`"));
   }
   return absl::OkStatus();
 }
@@ -77,9 +77,9 @@ absl::Status CheckMaterial(const TlsFiles& files, const TlsMaterial& material, a
 absl::StatusOr<TlsMaterial> LoadOf(const Identity& identity, const TlsFiles& files, absl::Time now) {
   absl::StatusOr<TlsMaterial> loaded = LoadTlsFiles(files, now);
   if (!loaded.ok() || loaded->identity == identity) return loaded;
-  return absl::FailedPreconditionError(absl::StrCat("certificate ", files.certificate, ": now belongs to ",
-                                                    DescribeIdentity(loaded->identity), ", not to ",
-                                                    DescribeIdentity(identity), "; restart to use it"));
+  return absl::FailedPreconditionError(
+      absl::StrCat("certificate ", files.certificate, ": now belongs to ", DescribeIdentity(loaded->identity),
+                   ", not to ", DescribeIdentity(identity), "; restart this program to use the new certificate"));
 }
 
 }  // namespace

@@ -107,7 +107,7 @@ TEST_F(BackupCliTest, TakesAllAndSaysWhatItIs) {
   EXPECT_EQ(outcome.code, 0);
   EXPECT_EQ(outcome.err, "");
   EXPECT_EQ(outcome.out,
-            file_ + ": the journal up to record 4711, of 2026-11-23 12:00:00Z, 11 bytes, checked\n");
+            file_ + ": saved the journal up to record 4711, as of 2026-11-23 12:00:00Z, 11 bytes, verified\n");
   EXPECT_EQ(Content(file_), "the journal");
   struct stat about = {};
   ASSERT_EQ(stat(file_.c_str(), &about), 0);
@@ -147,7 +147,7 @@ TEST_F(BackupCliTest, SomethingIsDifferent) {
 
 TEST_F(BackupCliTest, SomethingComesAfterTheEnd) {
   service_.parts.push_back(service_.parts[0]);
-  ExpectNone(Backup(), 1, "sent data after the end");
+  ExpectNone(Backup(), 1, "sent unexpected data after the end");
 }
 
 TEST_F(BackupCliTest, TheCoordinatorHasNone) {
@@ -178,8 +178,8 @@ TEST_F(BackupCliTest, RestoringNeedsTheCoordinatorsProgram) {
   const Outcome outcome = Run({"restore-backup", file_});
   EXPECT_EQ(outcome.code, 2);
   EXPECT_EQ(outcome.out, "");
-  EXPECT_THAT(outcome.err, HasSubstr("jettyfleet-coordinator: No such file or directory: run this on the "
-                                     "coordinator's host"));
+  EXPECT_THAT(outcome.err, HasSubstr("jettyfleet-coordinator: No such file or directory: run this command on the host "
+                                     "where the coordinator is installed"));
 }
 
 TEST_F(BackupCliTest, RestoringIsTheCoordinatorsProgramsWork) {

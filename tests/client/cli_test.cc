@@ -210,7 +210,7 @@ TEST_F(CliTest, ALongerTimeoutIsAdvisedOnlyWhereItHelps) {
   const std::string file = Write("good.yaml", kGoodYaml);
   service().status = grpc::Status(grpc::DEADLINE_EXCEEDED, "not ready: 2 of 3 instances of web started");
   EXPECT_THAT(Ask({"apply", "-f", file}).err,
-              AllOf(HasSubstr("the coordinator has stopped waiting"), testing::Not(HasSubstr("--timeout"))));
+              AllOf(HasSubstr("the wait timed out on the coordinator"), testing::Not(HasSubstr("--timeout"))));
   service().status = grpc::Status(grpc::DEADLINE_EXCEEDED, "Deadline Exceeded");
   EXPECT_THAT(Ask({"apply", "-f", file}).err, HasSubstr("with a longer --timeout"));
 }
@@ -349,7 +349,7 @@ TEST_F(CliTest, BadYamlIsAUsageErrorWithItsPlace) {
   const Outcome outcome = Ask({"apply", "-f", file});
   EXPECT_EQ(outcome.code, 2);
   ExpectOneLine(outcome.err);
-  EXPECT_THAT(outcome.err, HasSubstr(file + ":6:1: key \"colour\": is not known here"));
+  EXPECT_THAT(outcome.err, HasSubstr(file + ":6:1: key \"colour\": is not recognised"));
   EXPECT_FALSE(service().applied.has_description()) << "nothing was sent";
   const Outcome missing = Ask({"apply", "-f", home_ + "/nowhere.yaml"});
   EXPECT_EQ(missing.code, 2);
@@ -403,7 +403,7 @@ TEST_F(CliTest, ADryRunStartsNothing) {
   visit->set_node("node-01");
   Outcome outcome = Ask({"drill", "start", "--scenario", "evict", "--dry-run"});
   EXPECT_EQ(outcome.code, 0) << outcome.err;
-  EXPECT_THAT(outcome.out, HasSubstr("nothing was done"));
+  EXPECT_THAT(outcome.out, HasSubstr("dry run, nothing was changed"));
   ASSERT_EQ(service().dry_runs.size(), 1u);
   EXPECT_EQ(service().dry_runs[0].spec().scenario(), v1::SCENARIO_EVICT);
 

@@ -49,13 +49,13 @@ TEST_F(ConfigurationFolderTest, AnApplicationIsNoConfiguration) {
   Write("webapps/app.xml", "a");
   EXPECT_EQ(Refusal(), "");
   Write("webapps/App.WAR", "a");
-  EXPECT_THAT(Refusal(), HasSubstr("App.WAR: this is an application; leave it out"));
+  EXPECT_THAT(Refusal(), HasSubstr("App.WAR: this is an application, not a configuration file; move it out"));
 }
 
 TEST_F(ConfigurationFolderTest, ALinkOutOfTheFolderIsNamed) {
   Write("start.ini", "a");
   std::filesystem::create_symlink("/etc/hostname", folder_ + "/name");
-  EXPECT_THAT(Refusal(), HasSubstr("points outside the folder"));
+  EXPECT_THAT(Refusal(), HasSubstr("points outside the directory"));
 }
 
 TEST_F(ConfigurationFolderTest, ItIsWrittenAsItWasPackedAndOverNothing) {

@@ -135,7 +135,8 @@ TEST_F(RolloutTest, NoneBeginsWhereOneWouldNotBeTaken) {
   service().refuses_plan_of = "green";
   const Outcome outcome = Ask({"start", "-l", "env=prod", "--archive", "app:2", "--detach"});
   EXPECT_EQ(outcome.code, 4) << outcome.err;
-  EXPECT_THAT(outcome.err, HasSubstr("cluster green: no DC with quorum is heard; no cluster was started"));
+  EXPECT_THAT(outcome.err,
+              HasSubstr("cluster green: no DC with quorum is heard; the rollout was not started on any cluster"));
   EXPECT_THAT(service().rollouts_started_on, ElementsAre());
 }
 

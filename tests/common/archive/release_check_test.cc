@@ -101,10 +101,10 @@ TEST(ReleaseCheckTest, MistakesAreRefusedWithTheirCause) {
       {"app.war", Tree("a.tgz"), "it is a tar"},
       {"app.war", Pack("a.zip", {{"portal/app2.war", zip}}), "contains the archive portal/app2.war"},
       {"app.zip", Pack("a.zip", {{"app.jar", zip}}), "contains the archive app.jar"},
-      {"app.war", Pack("a.zip", {{"app/WEB-INF/x", "x"}}), "in the directory app"},
+      {"app.war", Pack("a.zip", {{"app/WEB-INF/x", "x"}}), "all its files are in app"},
       {"app.tgz", Flipped(Tree("a.tgz"), Tree("a.tgz").size() - 6), "damaged"},
       {"app.zip", Flipped(Tree("a.zip"), 3000), "damaged"},
-      {"app.deb", "!<arch>\ndebian-binary", "only a task"},
+      {"app.deb", "!<arch>\ndebian-binary", "must be installed by a task"},
   };
   for (const auto& one : cases) {
     EXPECT_THAT(Verdict(one.name, one.content), HasSubstr(one.cause)) << one.name << " of " << one.content.size();

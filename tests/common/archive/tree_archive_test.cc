@@ -58,10 +58,10 @@ TEST(TreeArchiveTest, RefusesWhatLeavesTheTree) {
       {{{"/etc/passwd"}}, "absolute path"},
       {{{"app/../../x"}}, "'..'"},
       {{{"app/a"}, Link("app/logs", "/var/log")}, "'app/logs' is a link to '/var/log'"},
-      {{{"app/a"}, Link("app/up", "../app/a")}, "not inside the tree"},
+      {{{"app/a"}, Link("app/up", "../app/a")}, "does not resolve to a path inside the archive"},
       {{{"app/a"}, Link("app/d/top", ".."), Link("app/d/out", "top/..")}, "'app/d/out' is a link"},
-      {{{"app/a"}, Link("app/loop", "loop")}, "not inside the tree"},
-      {{Link("app/etc", "/etc"), {"app/etc/passwd"}}, "lies below a link"},
+      {{{"app/a"}, Link("app/loop", "loop")}, "does not resolve to a path inside the archive"},
+      {{Link("app/etc", "/etc"), {"app/etc/passwd"}}, "has a link or a file in place of a parent directory"},
       {{Link("app/a", "/etc/passwd"), {"app/a"}}, "appears twice"},
       {{{.path = "app/a", .hardlink = "/etc/passwd"}}, "is a hard link"},
       {{{.path = "app/a", .type = AE_IFIFO}}, "device, pipe or socket"},
@@ -73,9 +73,9 @@ TEST(TreeArchiveTest, RefusesWhatLeavesTheTree) {
 TEST(TreeArchiveTest, HasLimits) {
   const std::vector<Packed> tree = {{"a/b/c", std::string(600, 'x')}, {"a/d", std::string(600, 'x')}};
   EXPECT_EQ(Shape(tree, {.max_bytes = 1200, .max_members = 4, .max_depth = 3}), "a|");
-  EXPECT_THAT(Shape(tree, {.max_bytes = 1199}), HasSubstr("unpacks to more than"));
-  EXPECT_THAT(Shape(tree, {.max_members = 3}), HasSubstr("more than 3 members"));
-  EXPECT_THAT(Shape(tree, {.max_bytes_of_names = 5}), HasSubstr("more than 5 bytes"));
+  EXPECT_THAT(Shape(tree, {.max_bytes = 1199}), HasSubstr("the unpacked size exceeds the limit of"));
+  EXPECT_THAT(Shape(tree, {.max_members = 3}), HasSubstr("exceeds the limit of 3 entries"));
+  EXPECT_THAT(Shape(tree, {.max_bytes_of_names = 5}), HasSubstr("exceeds the limit of 5 bytes"));
   EXPECT_THAT(Shape(tree, {.max_depth = 2}), HasSubstr("2 levels"));
 }
 

@@ -37,9 +37,9 @@ TEST(ConfigurationSetTest, WhatCannotBeOnADiskIsRefused) {
       {SetOf({}), "has no files"},
       {SetOf({{"a", ""}, {"a", "x"}}), "a twice"},
       {SetOf({{"a", ""}, {"a/b", ""}}), "a as both a file and a directory"},
-      {SetOf({{"../etc/passwd", ""}}), "each part needs a name"},
-      {SetOf({{"/etc/passwd", ""}}), "each part needs a name"},
-      {SetOf({{"a\nb", ""}}), "each part needs a name"},
+      {SetOf({{"../etc/passwd", ""}}), "each path component must have"},
+      {SetOf({{"/etc/passwd", ""}}), "each path component must have"},
+      {SetOf({{"a\nb", ""}}), "each path component must have"},
       {SetOf({{std::string(600, 'a'), ""}}), "600 characters"},
   };
   for (const auto& [set, why] : bad) {

@@ -149,7 +149,7 @@ TEST(DescriptionYamlTest, ACheckPortIsEachNodesOwn) {
   EXPECT_THAT(error("{resource: jetty, check_port: 8080}"), HasSubstr("Jetty's own port"));
   EXPECT_THAT(error("{resource: jetty, check_port: 70000}"), HasSubstr("must be 1 to 65535"));
   EXPECT_THAT(error("{resource: jetty, check_port: 8079, notices_within: 1h}"), HasSubstr("must be 1s to 5m"));
-  EXPECT_THAT(error("{resource: jetty, check_port: 8079, backend: b}"), HasSubstr("leave out backend"));
+  EXPECT_THAT(error("{resource: jetty, check_port: 8079, backend: b}"), HasSubstr("remove the keys 'backend'"));
 }
 
 TEST(DescriptionYamlTest, ReadsBackWhatItWrites) {
@@ -195,7 +195,7 @@ TEST(DescriptionYamlTest, EveryErrorNamesFileLineAndKey) {
       {"kind: Cluster\n", "", R"(f.yaml:1:1: key "kind": is missing; add kind: Cluster)"},
       {"kind: Cluster", "kind: [Cluster]", R"(f.yaml:2:7: key "kind": "" is not supported; only Cluster is)"},
       {"cluster: blue", "clutser: blue",
-       R"(f.yaml:3:1: key "clutser": is not known here; valid keys are apiVersion, kind, cluster, labels, nodes, addresses, resources, load_balancers, traffic)"},
+       R"(f.yaml:3:1: key "clutser": is not recognised; valid keys are apiVersion, kind, cluster, labels, nodes, addresses, resources, load_balancers, traffic)"},
       {"cluster: blue\n", "", R"(f.yaml:1:1: key "cluster": is missing; add it)"},
       {"cluster: blue", "cluster:", R"(f.yaml:3:1: key "cluster": has no value)"},
       {"cluster: blue", "cluster: ''", R"(f.yaml:3:10: key "cluster": has no value)"},
@@ -211,7 +211,7 @@ TEST(DescriptionYamlTest, EveryErrorNamesFileLineAndKey) {
       {"    unit: jetty9\n", "", R"(f.yaml:6:5: key "resources[0].unit": is missing; add it)"},
       {"unit: jetty9", "unit: jetty9.service",
        R"(f.yaml:7:5: key "resources[0].unit": must not end in .service; remove the suffix)"},
-      {"unit: jetty9", "unti: jetty9", R"(f.yaml:7:5: key "unti": is not known here; valid keys are name, unit,)"},
+      {"unit: jetty9", "unti: jetty9", R"(f.yaml:7:5: key "unti": is not recognised; valid keys are name, unit,)"},
       {"monitor_interval: 30s", "monitor_interval: 30x",
        R"(f.yaml:8:23: key "resources[0].monitor_interval": "30x" is not a duration; write a number and a unit)"},
       {"monitor_interval: 30s", "monitor_interval: P30S", R"("P30S" is not a duration)"},
@@ -233,7 +233,7 @@ TEST(DescriptionYamlTest, EveryErrorNamesFileLineAndKey) {
       {"ports: [8080, 8443]", "ports: [8080, 70000]",
        R"(f.yaml:10:19: key "resources[0].ports[1]": 70000 is out of range; use 1 to 65535)"},
       {"      port: 8080", "      port: 9090",
-       R"(f.yaml:12:7: key "resources[0].health.port": 9090 is not among the resource's ports; add it there)"},
+       R"(f.yaml:12:7: key "resources[0].health.port": 9090 is not among the resource's ports; add it to 'ports')"},
       {"path: /counter/", "path: counter", R"(f.yaml:13:7: key "resources[0].health.path": must begin with '/')"},
       {"min_serving: 2", "min_serving: 3",
        R"(f.yaml:16:5: key "resources[0].min_serving": 3 is too high when one of 3 instances is out)"},
@@ -241,17 +241,18 @@ TEST(DescriptionYamlTest, EveryErrorNamesFileLineAndKey) {
        R"(f.yaml:19:5: key "load_balancers[0].resource": must be the name of one of the resources)"},
       {"node-03: n3", "node-04: n3",
        R"(f.yaml:24:7: key "load_balancers[0].servers.node-04": node-04 is not among the cluster's nodes)"},
-      {"      node-03: n3\n", "", R"(f.yaml:21:5: key "load_balancers[0].servers": node node-03 has no server here)"},
+      {"      node-03: n3\n", "",
+       R"(f.yaml:21:5: key "load_balancers[0].servers": node node-03 has no server on this load balancer)"},
       {"node-03: n3", "node-03: n2",
        R"(f.yaml:24:7: key "load_balancers[0].servers.node-03": server n2 is already assigned to another node)"},
       {"url: http://lb-01:8080/counter/", "url: ftp://lb-01/",
        R"(f.yaml:26:3: key "traffic.url": must be http[s]://[USER:PASSWORD@]HOST)"},
-      {"'count=(\\d+)'", "'count='", R"(key "traffic.counter_pattern": must have exactly one group)"},
-      {"'count=(\\d+)'", "'count=('", R"(key "traffic.counter_pattern": is not a regular expression)"},
+      {"'count=(\\d+)'", "'count='", R"(key "traffic.counter_pattern": must have exactly one capture group)"},
+      {"'count=(\\d+)'", "'count=('", R"(key "traffic.counter_pattern": is not a valid regular expression)"},
       {"nodes: [node-01, node-02, node-03]", "nodes: [node-01, node-02", "f.yaml:"},
       {"nodes: [node-01, node-02, node-03]", "nodes: *all", "f.yaml:4:8: this alias (*) has no anchor"},
       {"cluster: blue", "cluster: !!str blue", "f.yaml:3:10: tags (!) are not allowed"},
-      {"cluster: blue", "cluster: blue\n<<: {a: b}", R"(f.yaml:4:6: key "a": is not known here)"},
+      {"cluster: blue", "cluster: blue\n<<: {a: b}", R"(f.yaml:4:6: key "a": is not recognised)"},
       {"traffic:\n", "---\ntraffic:\n", "f.yaml:26:1: more than one document"},
       {"cluster: blue", "cluster: bl\xff", "f.yaml:3:12: not UTF-8 text; save it as UTF-8"},
       // All that stands after a quotation mark would be its scalar's, to the file's end.

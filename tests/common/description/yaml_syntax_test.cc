@@ -53,7 +53,7 @@ TEST(YamlSyntaxTest, ErrorsAroundAnchorsHaveAPosition) {
   EXPECT_THAT(Read("nodes: [&a b, &a c]"), StartsWith("f:8:15: anchor \"a\" is already defined on line 8"));
   EXPECT_THAT(Read("x-a: &a b\nnodes: *a"), StartsWith("f:9:8: key \"nodes\": must be a list"));
   EXPECT_THAT(Read("    <<: *a", "x-a: &a {min_serving: x}\n"), StartsWith("f:1:23: key \"resources[0].min_serving\""));
-  EXPECT_THAT(Read("    x-a: &a b"), StartsWith("f:8:5: key \"x-a\": is not known here"));
+  EXPECT_THAT(Read("    x-a: &a b"), StartsWith("f:8:5: key \"x-a\": is not recognised"));
 }
 
 TEST(YamlSyntaxTest, TheLimitsApplyAfterExpansion) {

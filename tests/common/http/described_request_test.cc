@@ -108,7 +108,7 @@ TEST(ExpectedResponseTest, NamesTheRequestAndTheStatus) {
       {"", 500, "GET /a returned 500"},
       {"data: 'a' status: 201", 404, "POST /a returned 404, expected 201"},
       {"text: 'bye'", 200, "GET /a returned 200 without the expected text \"bye\""},
-      {"", 401, "GET /a returned 401; if it needs a login, set KEY"},
+      {"", 401, "GET /a returned 401; if the request needs a login, set KEY"},
       {"credentials: 'probe'", 403, "GET /a returned 403; check the user and password of KEY"},
   };
   for (const auto& one : cases) {

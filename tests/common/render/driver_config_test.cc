@@ -77,9 +77,9 @@ TEST_F(DriverConfigTest, RefusesWhatWouldNotWork) {
   Merge("servers {key: 'a.b' value: 'c'}", description_.mutable_load_balancers(2));
   EXPECT_THAT(Text(RenderApache, "sessions {affinity: AFFINITY_WORKER_NAME}"), testing::HasSubstr("with node a.b"));
   description_.mutable_load_balancers(2)->set_backend("manager@apache");
-  EXPECT_THAT(Text(RenderApache), testing::HasSubstr("would replace manager.conf"));
+  EXPECT_THAT(Text(RenderApache), testing::HasSubstr("would overwrite manager.conf"));
   description_.mutable_load_balancers(2)->set_backend("a:b@nginx");
-  EXPECT_THAT(Text(RenderNginx), testing::HasSubstr("without ':'"));
+  EXPECT_THAT(Text(RenderNginx), testing::HasSubstr("must not contain ':'"));
   EXPECT_THAT(Text(RenderApache), testing::HasSubstr("no entry with driver: apache"));
 }
 
@@ -88,7 +88,7 @@ TEST_F(DriverConfigTest, HostsThatDifferMustBeSelected) {
   Merge("host: 'lb-02' backend: 'jetty@nginx'", description_.mutable_load_balancers(0));
   EXPECT_EQ(Text(RenderNginx), alone);
   description_.mutable_load_balancers(0)->set_backend("shop@nginx");
-  EXPECT_THAT(Text(RenderNginx), testing::HasSubstr("lb-01 and lb-02 differ"));
+  EXPECT_THAT(Text(RenderNginx), testing::HasSubstr("lb-01 and lb-02 need different configurations"));
   EXPECT_EQ(Text(RenderNginx, "", "lb-01"), alone);
   EXPECT_THAT(Text(RenderNginx, "", "lb-03"), testing::HasSubstr("it has lb-01, lb-02"));
 }

@@ -30,17 +30,16 @@ TEST(DryRunView, OneLineForEachNode) {
   visit = dry_run.add_visits();
   visit->set_node("node-04");
   *visit->mutable_gate() = dry_run.visits(1).gate();
-  EXPECT_EQ(
-      RenderDryRun(dry_run, /*colour=*/false),
-      "drill node-crash of jetty on blue, one node at a time; nothing was done\n"
-      "  happens   the node is fenced through the cluster\n"
-      "  ended by  the node's reboot\n"
-      "      NODE     ROLE  PACEMAKER WOULD                       GATE NOW\n"
-      "  1.  node-01        stop jetty on node-01, fence node-01  open\n"
-      "  2.  node-02        not known: crm_simulate: not there    the cluster is not idle\n"
-      "  3.  node-03  DC    -                                     open\n"
-      "  4.  node-04        -                                     closed as for node-02\n"
-      "  also      node-03 is in standby\n");
+  EXPECT_EQ(RenderDryRun(dry_run, /*colour=*/false),
+            "drill node-crash of jetty on blue, one node at a time; dry run, nothing was changed\n"
+            "  happens   the node is fenced through the cluster\n"
+            "  ended by  the node's reboot\n"
+            "      NODE     ROLE  PACEMAKER WOULD                       GATE NOW\n"
+            "  1.  node-01        stop jetty on node-01, fence node-01  open\n"
+            "  2.  node-02        not known: crm_simulate: not there    the cluster is not idle\n"
+            "  3.  node-03  DC    -                                     open\n"
+            "  4.  node-04        -                                     closed, same reason as node-02\n"
+            "  also      node-03 is in standby\n");
 }
 
 }  // namespace

@@ -46,7 +46,7 @@ const Case kCases[] = {
      "ADMIN_STATE_READY } } }",
      "undo, lb is told to set be/n1 to ready (x2)"},
     {"action_issued { host: \"a\" action { id: \"x3\" } }",
-     "a is told to an action that this version does not know (x3)"},
+     "a is told to perform an action unknown to this version of jettyfleet (x3)"},
     {"action_ended { result { action_id: \"x1\" outcome: OUTCOME_DONE } }", "x1 done"},
     {"action_ended { result { action_id: \"x1\" outcome: OUTCOME_REFUSED message: \"no quorum\" } }",
      "x1 refused: no quorum"},
@@ -97,10 +97,10 @@ const Case kCases[] = {
     {"host_event { text: \"drill refused\" } who: \"operator bob\"", "drill refused  [operator bob]"},
     {"host_event { host: \"a\" text: \"agent came\\033[2J\" }", "a: agent came?[2J"},
     {"alert_baseline_taken { series { labels: \"Disk{}\" } }",
-     "alerts.stop_on is watched; 1 series from before the start will be ignored"},
+     "monitoring the alerts in alerts.stop_on; 1 alert series from before the operation will be ignored"},
     {"alerts_unwatched { problem: \"refused\" }", "alerts are not watched: refused"},
     {"unit_failed { node: \"n1\" unit: \"shop.service\" exit_code: 1 }", "n1: shop.service exited with code 1"},
-    {"", "an event of a kind that this version does not know"},
+    {"", "an event type unknown to this version of jettyfleet"},
 };
 
 TEST(EventViewTest, OneLineForEach) {
@@ -114,7 +114,7 @@ TEST(EventViewTest, Faults) {
     const char* action;
     const char* words;
   } cases[] = {
-      {"stop_unit { unit: \"jetty9\" }", "stop unit jetty9 behind the cluster's back"},
+      {"stop_unit { unit: \"jetty9\" }", "stop unit jetty9 directly, bypassing Pacemaker"},
       {"kill_unit { unit: \"jetty9\" }", "kill the main process of unit jetty9"},
       {"freeze_unit { unit: \"jetty9\" }", "freeze unit jetty9"},
       {"blackhole_port { unit: \"jetty9\" port: 8080 }", "drop packets to port 8080 of jetty9"},
@@ -126,7 +126,7 @@ TEST(EventViewTest, Faults) {
       {"kill_daemon { daemon: DAEMON_FENCED }", "kill pacemaker-fenced"},
       {"kill_daemon { daemon: DAEMON_SCHEDULERD }", "kill pacemaker-schedulerd"},
       {"kill_daemon { daemon: DAEMON_COROSYNC }", "kill corosync"},
-      {"kill_daemon { daemon: DAEMON_UNSPECIFIED }", "kill a daemon that this version does not know"},
+      {"kill_daemon { daemon: DAEMON_UNSPECIFIED }", "kill a daemon unknown to this version of jettyfleet"},
       {"fence_node { node: \"n3\" }", "have n3 fenced"},
       {"undo_fault { lease_id: \"jettyfleet-x\" }", "undo jettyfleet-x"},
       {"look_at_fault_means {}", "check which faults the host supports"},

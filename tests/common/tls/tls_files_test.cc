@@ -97,7 +97,7 @@ TEST_F(TlsFilesTest, GarbageIsNamed) {
   EXPECT_THAT(Problem(), AllOf(HasSubstr(files_.certificate), HasSubstr("not a certificate in PEM form")));
   Write(fleet_.Material(Role::kOperator, "alice"));
   Put(files_.key, "garbage");
-  EXPECT_THAT(Problem(), AllOf(HasSubstr(files_.key), HasSubstr("not a private key")));
+  EXPECT_THAT(Problem(), AllOf(HasSubstr(files_.key), HasSubstr("not an unencrypted private key")));
   Write(fleet_.Material(Role::kOperator, "alice"));
   Put(files_.ca, "");
   EXPECT_THAT(Problem(), HasSubstr("contains no CA certificate"));
