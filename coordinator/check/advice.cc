@@ -76,7 +76,7 @@ Advice Advise(const CheckInput& input, const Verdict& verdict, absl::FunctionRef
   if (!choice.explanation.empty()) advice.lines.push_back(choice.explanation);
   if (!choice.cause_found && !verdict.if_cause_unknown.empty()) advice.lines.push_back(verdict.if_cause_unknown);
   if (choice.commands.empty()) return advice;
-  advice.lines.push_back(absl::StrCat("tested on a copy of the CIB: the following stops nothing and corrects ",
+  advice.lines.push_back(absl::StrCat("tested on a copy of the CIB: the fix below stops no resources and corrects ",
                                       choice.is_partial ? "part of this finding" : "this finding"));
   for (const std::string& command : choice.commands) advice.lines.push_back(absl::StrCat("run: ", command));
   return advice;

@@ -42,7 +42,7 @@ Verdict OnEachBackend(const CheckInput& input, const std::function<Seen(const Ba
       names,
       [&](const std::string& name) {
         const Backend& backend = *FindBy(backends, &Backend::name, name);
-        return backend.host == nullptr ? NotSeen("its agent did not report it") : look(backend);
+        return backend.host == nullptr ? NotSeen("no current data from the agent on this host") : look(backend);
       },
       when_good, when_bad);
 }

@@ -34,12 +34,12 @@ Verdict Quorum(const CheckInput& input) {
 
 Verdict OneDc(const CheckInput& input) {
   const v1::ClusterFact* const dc = DcCluster(input);
-  if (dc == nullptr) return Unknown("no DC with quorum is known");
+  if (dc == nullptr) return Unknown("no node reports a DC that has quorum");
   return OnEach(
       Nodes(input),
       [&](const std::string& node) {
         const HostView* const host = FreshHost(input, node, &Freshness::cluster);
-        if (host == nullptr) return NotSeen("its agent did not report it");
+        if (host == nullptr) return NotSeen("no current data from the agent on this host");
         const v1::ClusterFact& fact = host->report.cluster();
         const std::string names = absl::StrCat("names ", fact.dc().empty() ? "none" : fact.dc(),
                                                fact.dc_with_quorum() == v1::ANSWER_YES ? " with quorum" : " without quorum");
@@ -49,7 +49,7 @@ Verdict OneDc(const CheckInput& input) {
 }
 
 Verdict Certificates(const CheckInput& input) {
-  Verdict verdict = Passed("all are valid for at least three more weeks");
+  Verdict verdict = Passed("all certificates are valid for at least three more weeks");
   std::set<std::string> hosts;
   std::vector<std::string> not_seen;
   const auto look = [&](const std::string& host, const std::string& whose, absl::Time ends_at) {
@@ -83,7 +83,7 @@ Verdict Certificates(const CheckInput& input) {
 
 Verdict NodesOnline(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
-  if (cluster == nullptr) return Unknown("the DC did not report it");
+  if (cluster == nullptr) return Unknown("no current data from the DC");
   std::vector<std::string> nodes;
   for (const v1::ClusterNodeFact& node : cluster->nodes()) nodes.push_back(node.name());
   std::vector<RemedySteps> parts;
@@ -97,7 +97,7 @@ Verdict NodesOnline(const CheckInput& input) {
         const std::string who = WhoKeepsNodeOut(input, name);
         return Bad(who.empty() ? trouble : absl::StrCat(trouble, ", ", who));
       },
-      absl::StrCat("all ", nodes.size(), " are online"), "resources cannot run, or are not managed,");
+      absl::StrCat("all ", nodes.size(), " are online"), "Pacemaker cannot run or manage resources");
   verdict.candidates = AllThenEach(parts);
   return verdict;
 }
@@ -118,16 +118,19 @@ Verdict QuorumMargin(const CheckInput& input) {
   const v1::QuorumFact& quorum = cluster->quorum();
   const std::string votes = absl::StrCat(quorum.total_votes(), " of ", quorum.expected_votes(), " votes, quorum at ",
                                          quorum.quorum());
-  if (HasFlag(quorum, "2Node")) return Passed(absl::StrCat(votes, "; two_node: one of the two nodes may fail"));
+  if (HasFlag(quorum, "2Node"))
+    return Passed(absl::StrCat(votes, "; two_node is set, so quorum survives the loss of either node"));
   const int64_t margin = static_cast<int64_t>(quorum.total_votes()) - static_cast<int64_t>(quorum.quorum());
   if (margin < 1) return Failed(absl::StrCat(votes, ": quorum is lost if one more node fails"));
-  return Passed(absl::StrCat(votes, ": ", margin, margin == 1 ? " node may fail" : " nodes may fail"));
+  return Passed(
+      absl::StrCat(votes, ": ", margin,
+                   margin == 1 ? " node can fail without loss of quorum" : " nodes can fail without loss of quorum"));
 }
 
 Verdict Fencing(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
   const v1::CibFact* const cib = DcCib(input);
-  if (cluster == nullptr || cib == nullptr) return Unknown("the DC did not report it");
+  if (cluster == nullptr || cib == nullptr) return Unknown("no current data from the DC");
   if (!cluster->stonith_enabled()) {
     return FailedWithRemedy("fencing is disabled: stonith-enabled is false", v1::RemedyStep::KIND_ENABLE_FENCING);
   }
@@ -155,9 +158,10 @@ Verdict Clocks(const CheckInput& input) {
         const absl::Duration most = *look->second.clock_most;
         const std::string text = absl::StrCat(absl::FormatDuration(absl::Trunc(least, absl::Milliseconds(1))), " to ",
                                               absl::FormatDuration(absl::Trunc(most, absl::Milliseconds(1))),
-                                              " from the coordinator's");
+                                              " from the coordinator's clock");
         if (least > kMostSkew || most < -kMostSkew) return Bad(text);
-        if (most - least > kWidestBounds) return NotSeen(absl::StrCat(text, ": it took too long to answer"));
+        if (most - least > kWidestBounds)
+          return NotSeen(absl::StrCat(text, ": the agent answered too slowly for an accurate measurement"));
         return Good(text);
       },
       absl::StrCat("within ", absl::FormatDuration(kMostSkew)), "the clock is off");
@@ -200,8 +204,8 @@ Verdict Ring(const CheckInput& input) {
 
 Verdict Failures(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
-  if (cluster == nullptr) return Unknown("the DC did not report it");
-  Verdict verdict = Passed("no failed action and no fail count");
+  if (cluster == nullptr) return Unknown("no current data from the DC");
+  Verdict verdict = Passed("no failed actions or fail counts");
   std::set<std::string> hosts;
   std::vector<RemedySteps> cleanups;
   for (const v1::FailureFact& failure : cluster->failures()) {
@@ -227,7 +231,7 @@ Verdict Failures(const CheckInput& input) {
 
 Verdict Leftovers(const CheckInput& input) {
   const v1::CibFact* const cib = DcCib(input);
-  if (cib == nullptr) return Unknown("the DC did not report it");
+  if (cib == nullptr) return Unknown("no current data from the DC");
   Verdict verdict = Passed("none");
   std::vector<RemedySteps> deletions;
   for (const v1::LocationFact& location : cib->locations()) {
@@ -247,7 +251,7 @@ Verdict Leftovers(const CheckInput& input) {
 
 Verdict Maintenance(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
-  if (cluster == nullptr) return Unknown("the DC did not report it");
+  if (cluster == nullptr) return Unknown("no current data from the DC");
   if (!cluster->maintenance_mode()) return Passed("Pacemaker manages the cluster");
   return FailedWithRemedy("maintenance-mode is true: Pacemaker manages nothing",
                           v1::RemedyStep::KIND_END_MAINTENANCE_MODE);
@@ -286,14 +290,14 @@ Verdict SelfUpdates(const CheckInput& input) {
 
 Verdict OneVersion(const CheckInput& input) {
   const v1::ClusterFact* const cluster = DcCluster(input);
-  if (cluster == nullptr) return Unknown("the DC did not report it");
-  return cluster->mixed_versions() ? Failed("an upgrade of Pacemaker is not finished")
+  if (cluster == nullptr) return Unknown("no current data from the DC");
+  return cluster->mixed_versions() ? Failed("the nodes run different Pacemaker versions; an upgrade is not finished")
                                    : Passed("the DC reports no mixed versions");
 }
 
 Verdict Recheck(const CheckInput& input) {
   const v1::CibFact* const cib = DcCib(input);
-  if (cib == nullptr) return Unknown("the DC did not report it");
+  if (cib == nullptr) return Unknown("no current data from the DC");
   if (!MissesExpiredRules(*cib)) return Passed("Pacemaker notices when a rule expires");
   return FailedWithRemedy(kMissesExpiredRules, v1::RemedyStep::KIND_RESET_RECHECK_INTERVAL);
 }
@@ -308,11 +312,11 @@ std::vector<Check> ClusterChecks() {
        "when the nodes rejoin.",
        "run 'corosync-quorumtool -s' on each node; bring back missing nodes", Quorum, nullptr},
       {"cluster.one-dc", v1::SEVERITY_FATAL, "Every node reports the same DC",
-       "the DC that each node's crm_mon reports", "In a partition, each side has its own DC.",
+       "the DC that each node's crm_mon reports", "If the cluster is partitioned, each partition elects its own DC.",
        "run 'corosync-cfgtool -s' on each node; repair the network between them", OneDc, nullptr},
       {"cluster.agents", v1::SEVERITY_FATAL, "Every node's agent is connected",
        "the agents' connections to the coordinator", "Without its agent, the state of a node is unknown.",
-       "systemctl status jettyfleet-agent on that node", Agents, nullptr},
+       "run 'systemctl status jettyfleet-agent' on that node", Agents, nullptr},
       {"cluster.certificates", v1::SEVERITY_WARNING, "Certificates are valid for at least three more weeks",
        "the coordinator's certificate and those of connected agents",
        "An agent with an expired certificate is refused when it next connects. The state of its host is then unknown.",
@@ -320,25 +324,26 @@ std::vector<Check> ClusterChecks() {
        "/usr/share/doc/jettyfleet*/install.md shows; no restart is needed",
        Certificates, nullptr},
       {"cluster.nodes", v1::SEVERITY_FATAL, "Every node is online", "crm_mon on the DC",
-       "Other nodes carry the load of a node that is offline or in standby. In maintenance, failures are not "
-       "recovered.",
-       "when work on the node is finished, start the cluster there and end its standby or maintenance; if the node was "
-       "taken out manually, run 'jettyfleet node back NODE'",
+       "Other nodes carry the load of a node that is offline or in standby. On a node in maintenance mode, Pacemaker "
+       "does not recover failed resources.",
+       "when work on the node is finished, start its cluster services and take it out of standby or maintenance mode. "
+       "If the node was taken out manually, run 'jettyfleet node back NODE'",
        NodesOnline, nullptr},
       {"cluster.maintenance", v1::SEVERITY_FATAL, "Pacemaker manages the cluster", "the property maintenance-mode",
-       "In maintenance mode Pacemaker does not recover failures.",
+       "In maintenance mode Pacemaker does not recover failed resources.",
        "end maintenance mode when work on the cluster is finished", Maintenance, nullptr},
       {"cluster.quorum-margin", v1::SEVERITY_WARNING, "Quorum survives the loss of a node",
-       "votes and flags of corosync-quorumtool", "Without a margin, losing one more node stops every instance.",
-       "bring back missing nodes; 'corosync-quorumtool -s' lists those that are present", QuorumMargin, nullptr},
+       "the votes and flags that corosync-quorumtool reports",
+       "If the cluster has no votes to spare, one more node failure loses quorum and stops every instance.",
+       "bring back missing nodes; 'corosync-quorumtool -s' lists the current members", QuorumMargin, nullptr},
       {"cluster.fencing", v1::SEVERITY_FATAL, "Fencing is enabled and a fence device is started",
-       "the property stonith-enabled, stonith resources in the CIB, their state in crm_mon",
+       "the property stonith-enabled, stonith resources in the CIB, and their state in crm_mon",
        "Without fencing, a hung node may go on writing, and Pacemaker waits for it indefinitely.",
-       "configure a fence device that starts ('pcs stonith list' shows the agents), then enable fencing", Fencing,
+       "configure a working fence device ('pcs stonith list' shows the fence agents), then enable fencing", Fencing,
        nullptr},
       {"cluster.clocks", v1::SEVERITY_FATAL, "All clocks agree", "each agent's clock, compared with the coordinator's",
-       "A lease expires according to the clock of the host that holds it. If that clock is wrong, it expires at the "
-       "wrong time.",
+       "A lease expires according to the clock of the host that holds it. If that clock is wrong, the lease expires "
+       "too early or too late.",
        "run 'chronyc makestep' on that node", Clocks, nullptr},
       {"cluster.time-service", v1::SEVERITY_WARNING, "A time service synchronises each clock",
        "whether the kernel reports the clock as synchronised (STA_UNSYNC in adjtimex)",
@@ -347,23 +352,25 @@ std::vector<Check> ClusterChecks() {
        "true'",
        TimeService, nullptr},
       {"cluster.ring", v1::SEVERITY_FATAL, "All Corosync links are connected", "corosync-cfgtool -s on each node",
-       "With one link down, the next network failure can partition the cluster.", "corosync-cfgtool -s; ip link", Ring,
-       nullptr},
+       "With one link down, the next network failure can partition the cluster.",
+       "run 'corosync-cfgtool -s' and 'ip link' on that node", Ring, nullptr},
       {"cluster.failures", v1::SEVERITY_WARNING, "The cluster has no failed actions", "failed actions and fail counts",
-       "Fail counts add up. At migration-threshold, Pacemaker no longer starts the instance on that node.",
+       "Fail counts accumulate. When a node's fail count reaches migration-threshold, Pacemaker no longer starts the "
+       "instance on that node.",
        "find and correct the cause, then clean up the failures", Failures, nullptr},
       {"cluster.leftovers", v1::SEVERITY_WARNING, "The CIB has no leftover bans or leases",
-       "constraints made by 'pcs resource move' and 'ban' (cli-…), and expired leases of jettyfleet",
+       "constraints made by 'pcs resource move' and 'ban' (cli-…), and expired jettyfleet leases",
        "A forgotten ban goes unnoticed until the node is needed.",
        "delete constraints that are no longer needed; 'jettyfleet restore CLUSTER' removes expired leases", Leftovers,
        nullptr},
       {"cluster.daemons-at-boot", v1::SEVERITY_WARNING, "Cluster services start at boot",
        "whether pacemaker, corosync and pcsd are enabled",
-       "Without pacemaker a fenced node stays out of the cluster; without pcsd, pcs on other nodes cannot reach it.",
+       "If pacemaker is not enabled, a fenced node does not rejoin the cluster after it reboots. If pcsd is not "
+       "enabled, pcs on other nodes cannot reach the node.",
        "run 'systemctl enable pacemaker pcsd' on that node", DaemonsAtBoot, nullptr},
       {"cluster.versions", v1::SEVERITY_WARNING, "All nodes run the same version of Pacemaker",
        "crm_mon's mixed_version on the DC",
-       "Once an upgraded node is DC, a node with an older version that leaves the cluster may not be able to rejoin.",
+       "Once an upgraded node is DC, nodes with the older version may be unable to rejoin if they leave the cluster.",
        "upgrade the other nodes, one at a time (/usr/share/doc/jettyfleet*/maintenance.md)", OneVersion, nullptr},
       {"cluster.self-updates", v1::SEVERITY_WARNING, "No node installs updates automatically",
        "the enabled timers of unattended-upgrades and dnf-automatic",
@@ -375,7 +382,7 @@ std::vector<Check> ClusterChecks() {
        "cluster-recheck-interval in the CIB",
        "Drills and rollouts take a node out with a rule that expires, so the node returns even if jettyfleet is down. "
        "If the interval is 0, Pacemaker does not notice the expiry.",
-       "set cluster-recheck-interval to a time above 0", Recheck, nullptr},
+       "set cluster-recheck-interval to a value greater than 0", Recheck, nullptr},
   };
 }
 

@@ -33,12 +33,13 @@ Seen UploadsTo(const Backend& backend, const v1::LbServerFact& server, const std
 
 Verdict Uploads(const CheckInput& input) {
   const auto& described = input.view.description.load_balancers();
-  if (!described.empty() && absl::c_none_of(described, IsHaproxy)) return Passed("no HAProxy is described");
-  Verdict verdict = OnEachServer(input, UploadsTo, "no tcp-ut is shorter than timeout server",
+  if (!described.empty() && absl::c_none_of(described, IsHaproxy)) return Passed("the description lists no HAProxy");
+  Verdict verdict = OnEachServer(input, UploadsTo, "no server has a 'tcp-ut' that is shorter than 'timeout server'",
                                  "tcp-ut breaks uploads that the application does not read immediately");
   if (verdict.passed != v1::ANSWER_NO) return verdict;
-  verdict.evidence.emplace_back(
-      "", absl::StrCat("these lines protect against a power cut instead:\n", absl::StrJoin(kPowerCutSettings, "\n")));
+  verdict.evidence.emplace_back("",
+                                absl::StrCat("instead of tcp-ut, use these lines to handle a node that loses power:\n",
+                                             absl::StrJoin(kPowerCutSettings, "\n")));
   return verdict;
 }
 
@@ -56,14 +57,14 @@ std::string Troubles(const v1::BalancerSetupFact& setup) {
   std::vector<std::string> troubles;
   if (!setup.unchecked_at_reload().empty()) {
     troubles.push_back(absl::StrCat("HAProxy reads ", absl::StrJoin(setup.unchecked_at_reload(), ", "),
-                                    ", which its unit's ExecReload does not validate, so a reload may fail with a "
-                                    "correct configuration, or pass with a broken one"));
+                                    ", which the ExecReload command of haproxy.service does not validate. A reload may "
+                                    "therefore reject a correct configuration or accept a broken one"));
   }
   for (const v1::TextFact& program : setup.programs()) {
     if (!absl::StrContains(program.text(), kBlottedTls)) {
       troubles.push_back(absl::StrCat(program.path(),
-                                      " saves the full server state: HAProxy keeps the old port, address or TLS "
-                                      "setting, regardless of its configuration"));
+                                      " saves the full server state, so HAProxy keeps a server's old port, address or "
+                                      "TLS setting even after you change the configuration"));
     }
     for (const v1::TextFact& drop_in : setup.drop_ins()) {
       for (const absl::string_view line : absl::StrSplit(drop_in.text(), '\n')) {
@@ -80,8 +81,9 @@ Verdict SavedStates(const CheckInput& input) {
   for (const v1::LoadBalancerDescription& balancer : input.view.description.load_balancers()) {
     if (IsHaproxy(balancer) && !IsTakenOut(input.view, balancer)) hosts.insert(balancer.host());
   }
-  if (hosts.empty() && !input.view.description.load_balancers().empty()) return Passed("no HAProxy is described");
-  if (hosts.empty()) return Unknown("no load balancer is described");
+  if (hosts.empty() && !input.view.description.load_balancers().empty())
+    return Passed("the description lists no HAProxy");
+  if (hosts.empty()) return Unknown("the description lists no load balancer");
   Verdict verdict = OnEach(
       {hosts.begin(), hosts.end()},
       [&input](const std::string& host) {
@@ -94,7 +96,8 @@ Verdict SavedStates(const CheckInput& input) {
         const std::string troubles = Troubles(*setup);
         return troubles.empty() ? Good("") : Bad(troubles);
       },
-      "HAProxy keeps its configured ports and TLS", "HAProxy may not follow its configuration");
+      "HAProxy uses the configured ports and TLS settings after a reload",
+      "an HAProxy reload might not apply configuration changes");
   if (verdict.passed != v1::ANSWER_NO) return verdict;
   verdict.evidence.emplace_back("", absl::StrCat("the drop-in of haproxy.service should be:\n", kKeepStatesDropIn));
   verdict.evidence.emplace_back("", absl::StrCat("/usr/local/sbin/save-server-states should be:\n", kSaveServerStates));
@@ -104,27 +107,28 @@ Verdict SavedStates(const CheckInput& input) {
 }  // namespace
 
 Check UploadsCheck() {
-  return {
-      "routing.uploads",
-      v1::SEVERITY_WARNING,
-      "HAProxy waits for an application that reads an upload late",
-      "the 'tcp-ut' and 'timeout server' settings in HAProxy's configuration files",
-      "With tcp-ut, an upload fails on a healthy node whenever its threads are busy or its JVM pauses for that long.",
-      "remove tcp-ut from the server lines, add the suggested lines to the backend, and reload HAProxy",
-      Uploads,
-      nullptr};
+  return {"routing.uploads",
+          v1::SEVERITY_WARNING,
+          "HAProxy does not abort uploads when the application is slow to read them",
+          "the 'tcp-ut' and 'timeout server' settings in HAProxy's configuration files",
+          "With tcp-ut, an upload to a healthy node fails if busy threads or a JVM pause delay the application for "
+          "longer than that timeout.",
+          "remove tcp-ut from the server lines, add the suggested lines to the backend, and reload HAProxy",
+          Uploads,
+          nullptr};
 }
 
 Check SavedStatesCheck() {
   return {
       "routing.saved-states",
       v1::SEVERITY_WARNING,
-      "HAProxy follows its configuration after a reload",
+      "An HAProxy reload applies configuration changes",
       "how the drop-ins of haproxy.service save server states, and which configuration files are validated before a "
       "reload",
-      "A server that was switched to TLS still receives plain-text requests, and its share of the clients gets 502. A "
-      "reload that checks only a part of the configuration fails.",
-      "replace both files as shown, run 'systemctl daemon-reload', and restart HAProxy",
+      "Saved server state can override the configuration: a server that you switch to TLS still receives plain-text "
+      "requests, which fail with 502. A reload can also fail if only some of the configuration files are validated.",
+      "replace the drop-in and the save-server-states script with the versions shown in the finding, run 'systemctl "
+      "daemon-reload', and restart HAProxy",
       SavedStates,
       nullptr};
 }

@@ -121,10 +121,10 @@ Verdict Release(const CheckInput& input, const v1::ResourceDescription& resource
       absl::StrCat(release.archive, " is in place"),
       absl::StrCat("somebody has replaced ", release.archive, " without a rollout"));
   if (verdict.passed == v1::ANSWER_NO) {
-    verdict.remedy = absl::StrCat(kUnlessMeant, "put ", release.archive,
-                                  " back: jettyfleet rollout start --archive ",
-                                  absl::StrReplaceAll(release.archive, {{" and ", " --archive "}, {" ", ":"}}),
-                                  " --why \"it was replaced\"; the current file is saved, and a rollback restores it");
+    verdict.remedy =
+        absl::StrCat(kUnlessMeant, "put ", release.archive, " back: jettyfleet rollout start --archive ",
+                     absl::StrReplaceAll(release.archive, {{" and ", " --archive "}, {" ", ":"}}),
+                     " --why \"it was replaced\"; the rollout saves the current file, so a rollback can restore it");
   }
   return verdict;
 }
@@ -223,7 +223,7 @@ Verdict WithRuntimeErrors(const CheckInput& input, const v1::ResourceDescription
     const std::string why = inspected == nullptr ? WhyNotInspected(input, node) : inspected->runtime().error();
     if (why.empty()) continue;
     absl::StrAppend(&value, ": ", why);
-    verdict.remedy = "correct the cause that is shown for each node, and check again";
+    verdict.remedy = "fix the error shown for each node, and check again";
   }
   return verdict;
 }
@@ -316,7 +316,8 @@ Verdict Attested(const CheckInput& input, const v1::ResourceDescription& resourc
     for (const v1::TreeFact& tree : inspected->archives()) {
       if (!tree.has_newest() || FromProto(tree.newest()) < end) continue;
       verdict.passed = v1::ANSWER_NO;
-      verdict.summary = absl::StrCat("declared by ", word.by(), " on ", word.date(), ", but archives are newer");
+      verdict.summary =
+          absl::StrCat("declared by ", word.by(), " on ", word.date(), ", but archives have changed since then");
       verdict.evidence.emplace_back(
           node, absl::StrCat(tree.root(), ": changed ",
                              absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", FromProto(tree.newest()), absl::UTCTimeZone())));
@@ -337,22 +338,22 @@ std::vector<Check> IdentityChecks() {
   return {
       {"identity.archives", v1::SEVERITY_FATAL, "Every node has the same archives",
        "SHA-256 of each file below the deployment directory, lib/ext and identity.archives. If identity.archives is "
-       "not set, the jars, WARs or directory tree that the JVM runs are included",
-       "Clients get one version or the other at random.",
-       "'jettyfleet archive list' shows versions and checksums; roll the right one out with 'jettyfleet rollout start "
-       "--archive NAME:VERSION'",
+       "not set, the check also covers the jars, WARs or directory tree that the JVM runs",
+       "If the archives differ, the version that a client gets depends on which node answers.",
+       "'jettyfleet archive list' shows versions and checksums; deploy the correct version with 'jettyfleet rollout "
+       "start --archive NAME:VERSION'",
        nullptr, Archives},
       {"identity.release", v1::SEVERITY_WARNING, "Nodes have the release from the last rollout",
-       "SHA-256 of the archives that the last rollout of the past 7 days left on each node",
+       "SHA-256 of the archives that the last rollout installed on each node, if that rollout was in the past 7 days",
        "A manually copied file does not appear in any report, and a rollback would restore a different file.",
-       "roll out the archive that should be there: 'jettyfleet archive list', 'jettyfleet rollout start --archive "
-       "NAME:VERSION'",
+       "find the correct archive with 'jettyfleet archive list', and deploy it with 'jettyfleet rollout start "
+       "--archive NAME:VERSION'",
        nullptr, Release},
       {"identity.configuration", v1::SEVERITY_WARNING, "Every node has the same configuration",
        "SHA-256 of the configuration files (in jetty.base or Tomcat's conf), the environment files and the files in "
-       "identity.configuration. A node's own name, address and worker name may differ, and so may whatever "
-       "identity.may_differ matches",
-       "A missing setting goes unnoticed until that node is the only one in service.",
+       "identity.configuration. A node's own name, address and worker name may differ, as may files that match "
+       "identity.may_differ",
+       "A setting that is missing on one node goes unnoticed until that node is the only one in service.",
        "run 'jettyfleet check --diff'; make the files the same, or add them to identity.may_differ", nullptr,
        Configuration},
       {"identity.java", v1::SEVERITY_WARNING, "Every node runs the same Java",
@@ -363,17 +364,19 @@ std::vector<Check> IdentityChecks() {
        "One version may be unable to read sessions that the other has written.", "install the same Jetty on every node",
        nullptr, Jetty},
       {"identity.packages", v1::SEVERITY_WARNING, "All nodes have the same package versions",
-       "versions of the packages of Pacemaker, Corosync, pcs, Java and Jetty",
-       "With mixed versions, Pacemaker behaves like the older one.",
+       "the package versions of Pacemaker, Corosync, pcs, Java and Jetty",
+       "With mixed versions, Pacemaker is limited to the features of the oldest version.",
        "run 'jettyfleet rollout start --task os-update', which updates one node at a time", Packages, nullptr},
       {"identity.kernel", v1::SEVERITY_INFO, "Every node runs the same kernel", "uname and os-release",
        "A different kernel may explain why a node behaves differently.", "reboot the node with the older kernel",
        Kernel, nullptr},
       {"identity.parallel-safe", v1::SEVERITY_WARNING, "The application is declared safe to run on several nodes",
-       "parallel_safe in the description, and whether the archives have changed since its date",
-       "Timers, caches and files of an application that was written for a single node can fail on two.",
-       "ask the application's developers, then set parallel_safe in the description with today's date", nullptr,
-       Attested},
+       "parallel_safe in the description, and whether the archives have changed since parallel_safe.date",
+       "If an application was written for a single node, its timers, caches and files may not work correctly on "
+       "several nodes.",
+       "ask the developers whether the application can run on several nodes at once, then set parallel_safe in the "
+       "description with today's date",
+       nullptr, Attested},
   };
 }
 

@@ -26,11 +26,13 @@ std::vector<Check> DescriptionChecks() {
   return {
       {"description.checks", v1::SEVERITY_WARNING, "All check overrides are valid and current",
        "the ids and end dates under 'checks' in the description",
-       "An override that has expired or names an unknown check looks active but is ignored.",
+       "An override is ignored if it has expired or names an unknown check, even though it still appears in the "
+       "description.",
        "correct 'checks' in cluster.yaml, then run 'jettyfleet apply -f cluster.yaml'", Overrides, nullptr},
       {"description.drilled", v1::SEVERITY_WARNING, "Drills pass as often as the description requires",
        "drilled_every in the description, and when the last drill of each scheduled scenario passed",
-       "A passed drill shows that the cluster can lose a node on that day. Later changes may break this.",
+       "A passed drill proves only that the cluster could survive the loss of a node at that time. Later changes may "
+       "break failover.",
        "run 'jettyfleet drill start CLUSTER --scenario evict --why TEXT'; 'jettyfleet schedule history CLUSTER' shows "
        "why scheduled drills did not pass",
        Drilled, nullptr},
@@ -68,7 +70,7 @@ Verdict Overrides(const CheckInput& input) {
 
 Verdict Drilled(const CheckInput& input) {
   const v1::ClusterDescription& description = input.view.description;
-  if (!description.has_drilled_every()) return Passed("the description sets no drilled_every");
+  if (!description.has_drilled_every()) return Passed("drilled_every is not set in the description");
   const absl::Duration every = FromProto(description.drilled_every());
   // By application and scenario; for one that no schedule names any scenario will do.
   std::map<std::pair<std::string, int>, absl::Time> passed;
@@ -98,11 +100,11 @@ Verdict Drilled(const CheckInput& input) {
         "", absl::StrCat(known == nullptr ? "drill" : known->name,
                          description.resources_size() > 1 ? absl::StrCat(" of ", wanted.first) : "", ": ",
                          at == absl::InfinitePast()
-                             ? "no passed drill is known"
+                             ? "no successful drill on record"
                              : absl::FormatTime("last passed on %Y-%m-%d", at, absl::UTCTimeZone())));
   }
   if (verdict.evidence.empty()) return verdict;
-  return Failed(verdict, absl::StrCat("the last passed drill is older than the description allows: required ", asked));
+  return Failed(verdict, absl::StrCat("a drill is overdue: the description requires a successful drill ", asked));
 }
 
 // Commands are to be typed as they stand.

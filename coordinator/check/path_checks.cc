@@ -66,7 +66,7 @@ Verdict Writable(const CheckInput& input, const v1::ResourceDescription& resourc
       [](const std::string&, const v1::PathFact& path) {
         if (path.writable() == v1::ANSWER_YES) return Good("");
         const std::string why =
-            path.writable_error().empty() ? "the unit's user cannot write there" : path.writable_error();
+            path.writable_error().empty() ? "the unit's user cannot write to this path" : path.writable_error();
         return path.writable() == v1::ANSWER_NO ? Bad(why) : NotSeen(why);
       },
       "the unit's user can write to all paths", "the unit's user cannot write");
@@ -136,7 +136,7 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
         std::vector<std::string> bad;
         for (const auto& [path, owners] : sightings->owners) {
           if (IsShareable(resource, path)) continue;
-          bad.push_back(absl::StrCat(path, ": contains the marker of ", absl::StrJoin(owners, ", ")));
+          bad.push_back(absl::StrCat(path, ": contains a marker file created by ", absl::StrJoin(owners, ", ")));
         }
         if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
         std::vector<std::string> unknown;
@@ -146,12 +146,14 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
         if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
         for (const v1::PathFact& path : inspected->paths()) {
           if (path.marked() || path.exists() == v1::ANSWER_NO) continue;
-          unknown.push_back(absl::StrCat(path.path(), ": no marker could be created there",
+          unknown.push_back(absl::StrCat(path.path(),
+                                         ": could not create the marker file that detects shared directories",
                                          path.writable_error().empty() ? "" : ": ", path.writable_error()));
         }
         return Worst(bad, unknown, Good("contains no other node's marker"));
       },
-      "each node has its own directories: no node saw another's marker", "another node uses the same directory");
+      "each node has its own directories: no node can see a marker file created by another node",
+      "another node uses the same directory");
 }
 
 Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -169,8 +171,8 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
           const std::size_t seen = owners == sightings->owners.end() ? 0 : owners->second.size();
           if (seen + 1 >= nodes.size()) continue;
           const auto problem = sightings->problems.find(path);
-          const std::string text = absl::StrCat(path, ": contains the markers of ", seen, " of the ", nodes.size() - 1,
-                                                " other nodes");
+          const std::string text =
+              absl::StrCat(path, ": contains marker files from ", seen, " of the ", nodes.size() - 1, " other nodes");
           if (problem != sightings->problems.end()) {
             unknown.push_back(absl::StrCat(text, ": ", problem->second));
           } else {
@@ -179,7 +181,8 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
         }
         return Worst(bad, unknown, Good("contains every other node's marker"));
       },
-      "every shared path is the same directory on all nodes", "a shared path is a different directory");
+      "every shared path is the same directory on all nodes",
+      "a path under paths.shared is not shared with all other nodes");
 }
 
 // Two hosts that see one disk under a local file system see no marker of each other: each has a cache of its own.
@@ -208,21 +211,23 @@ Verdict OwnDisk(const CheckInput& input, const v1::ResourceDescription& resource
         if (path.fs_uuid().empty() || IsShared(path.fs_type()) || IsShareable(resource, path.path())) return Good("");
         // Copies of one image have one UUID and disks of their own.
         if (path.disk_serial().empty()) {
-          return by_uuid[path.fs_uuid()].size() < 2 ? Good("")
-                                                    : NotSeen(absl::StrCat("file system ", path.fs_uuid(), " is on ",
-                                                                           absl::StrJoin(by_uuid[path.fs_uuid()], ", "),
-                                                                           ", and its disk has no serial number"));
+          return by_uuid[path.fs_uuid()].size() < 2
+                     ? Good("")
+                     : NotSeen(absl::StrCat("file system ", path.fs_uuid(), " is on ",
+                                            absl::StrJoin(by_uuid[path.fs_uuid()], ", "),
+                                            ", but the disk has no serial number, so the check cannot tell whether the "
+                                            "nodes share one disk"));
         }
         for (const Place& other : by_disk[absl::StrCat(path.disk_serial(), " ", path.fs_uuid())]) {
           if (other.node != node) {
             return Bad(absl::StrCat("disk ", path.disk_serial(), " with file system ", path.fs_uuid(), ", which ",
-                                    other.node, " has at ", other.path, ", too"));
+                                    other.node, " also uses for ", other.path));
           }
         }
         return Good("");
       },
-      "no two nodes use the same disk, among the disks that have serial numbers",
-      "two nodes mount the same disk with a local file system");
+      "no two nodes use the same disk (only disks with serial numbers were compared)",
+      "two nodes mount a non-cluster file system from the same disk");
 }
 
 Verdict Space(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -252,7 +257,7 @@ Verdict Lasting(const CheckInput& input, const v1::ResourceDescription& resource
         if (!IsVolatile(path.fs_type()) || IsListed(resource.paths().volatile_(), path.path())) return Good("");
         return Bad(absl::StrCat("on ", path.fs_type(), " (", path.mount_point(), ")"));
       },
-      "all data survives a reboot", "data is lost at the next reboot");
+      "all data survives a reboot", "data will be lost at the next reboot");
 }
 
 // Why `path` may not be another node's as well; empty: it may.
@@ -262,15 +267,16 @@ std::string WhyOwn(const v1::ResourceInspection& inspected, const std::string& p
     return target == path || target.substr(0, target.rfind('/')) == path;
   };
   if (std::any_of(targets.begin(), targets.end(), goes_there))
-    return "a release deployed to one node would reach all of them";
+    return "a release deployed to one node would be deployed to all nodes at once";
   if (!targets.empty() && path == absl::StrCat(inspected.runtime().jetty_base(), "/work")) {
-    return "all nodes would serve the release that one node unpacks there";
+    return "all nodes would serve the release that one node unpacks in the shared directory";
   }
   const bool has_sessions =
       std::any_of(inspected.paths().begin(), inspected.paths().end(), [&path](const v1::PathFact& fact) {
         return fact.path() == path && fact.source() == v1::PathFact::SOURCE_SESSION_STORE;
       });
-  return has_sessions ? "if Jetty starts while other nodes are writing sessions there, it may answer 503 from then on"
+  return has_sessions ? "if Jetty starts while other nodes are writing sessions to the shared directory, Jetty may "
+                        "answer 503 from then on"
                       : "";
 }
 
@@ -285,7 +291,7 @@ std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescripti
     for (const auto& [path, owners] : sightings->owners) {
       const std::string why = WhyOwn(*inspected, path, targets);
       if (why.empty()) continue;
-      return absl::StrCat(path, " is one directory for ", node, ", ", absl::StrJoin(owners, ", "),
+      return absl::StrCat(path, " is shared by ", node, ", ", absl::StrJoin(owners, ", "),
                           "; give each node its own directory: ", why);
     }
   }
@@ -302,27 +308,31 @@ std::vector<Check> PathChecks() {
        "of the unit and run 'systemctl "
        "daemon-reload'",
        nullptr, Writable},
-      {"paths.node-local", v1::SEVERITY_FATAL, "Local paths are on local file systems", "the type of each path's mount",
+      {"paths.node-local", v1::SEVERITY_FATAL, "Local paths are on local file systems",
+       "the file system type of each path",
        "Two instances that write to the same directory overwrite each other's files.",
        "give each node its own directory, or list the path under paths.shared", nullptr, LocalType},
       {"paths.proven", v1::SEVERITY_FATAL, "No two nodes share a directory",
-       "whether nodes can see each other's marker files; each node creates one in every path and release directory",
-       "The file system's type is not enough: a bind mount of a shared directory looks local.",
+       "whether nodes can see each other's marker files; each node creates a marker file in every path and release "
+       "directory",
+       "The file system type does not always reveal that a directory is shared: a bind mount of a shared directory "
+       "looks local.",
        "run 'findmnt -T PATH' on both nodes; give each node its own directory, or list the path under paths.shared",
        nullptr, Proven},
       {"paths.shared", v1::SEVERITY_WARNING, "Shared paths are the same directory on every node",
        "whether nodes can see each other's marker files in the shared paths",
        "If the share is not mounted, the application writes into an empty local directory.",
        "mount the share on that node", nullptr, SharedIsShared},
-      {"paths.own-disk", v1::SEVERITY_FATAL, "No two nodes have the same disk",
+      {"paths.own-disk", v1::SEVERITY_FATAL, "No two nodes mount the same disk",
        "World Wide Name or serial number of each disk and UUID of its file system, compared between nodes (udev)",
-       "Mounting a local file system on two hosts corrupts it. Marker files cannot detect this.",
+       "Mounting a local file system on two hosts corrupts it. The check for shared directories (paths.proven) cannot "
+       "detect a shared disk.",
        "unmount the file system on one of the nodes immediately", nullptr, OwnDisk},
       {"paths.space", v1::SEVERITY_FATAL, "Disks have enough free space",
        "free bytes and inodes of each path's file system (statfs)",
        "On a full disk Jetty answers with errors and loses sessions.",
        "run 'df -h PATH' and 'df -i PATH' on that node, then free up space", nullptr, Space},
-      {"paths.lasting", v1::SEVERITY_WARNING, "Written data survives a reboot", "the type of each path's mount",
+      {"paths.lasting", v1::SEVERITY_WARNING, "Written data survives a reboot", "the file system type of each path",
        "Logs and sessions on tmpfs or an overlay are lost at a reboot.",
        "move the directory to a disk, or list the path under paths.volatile", nullptr, Lasting},
   };

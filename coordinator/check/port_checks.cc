@@ -87,7 +87,7 @@ Verdict BoundEverywhere(const CheckInput& input, const v1::ResourceDescription& 
         });
       },
       absl::StrCat(absl::StrJoin(resource.ports(), ", "), " bound on every node that runs an instance"),
-      "an instance runs but does not listen");
+      "an instance is running but not listening");
 }
 
 Verdict NoStranger(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -96,7 +96,7 @@ Verdict NoStranger(const CheckInput& input, const v1::ResourceDescription& resou
       [&](const std::string& node) {
         return OfPorts(input, resource, node, [](const v1::PortFact& port) {
           if (port.bound() == v1::ANSWER_UNSPECIFIED) return NotSeen(port.error());
-          Seen own = Good("free, or held by the unit");
+          Seen own = Good("free, or in use by the unit");
           for (const v1::ListenerFact& listener : port.listeners()) {
             if (listener.owned_by_unit() == v1::ANSWER_YES || own.good == v1::ANSWER_NO) continue;
             own.good = listener.owned_by_unit();
@@ -106,7 +106,7 @@ Verdict NoStranger(const CheckInput& input, const v1::ResourceDescription& resou
           return own;
         });
       },
-      "no other process holds a port", "a port is held by another process");
+      "no other process uses the application's ports", "a port is held by another process");
 }
 
 // A load balancer whose check asks the instance from outside and is answered: a proxy on the node passes it on. Empty:
@@ -136,7 +136,7 @@ Verdict NotOnLoopbackOnly(const CheckInput& input, const v1::ResourceDescription
           const std::string text = absl::StrCat("listens on ", absl::StrJoin(addresses, ", "));
           if (outward) return Good(text);
           return balancer.empty() ? Bad(text)
-                                  : Good(absl::StrCat(text, ", and ", balancer, " can still reach it"));
+                                  : Good(absl::StrCat(text, ", and ", balancer, " can reach the instance anyway"));
         });
       },
       "reachable from other hosts", "only reachable from the host itself");
@@ -154,21 +154,22 @@ Verdict OnOwnAddress(const CheckInput& input, const v1::ResourceDescription& res
       input, resource,
       [&](const std::string& node) {
         const std::vector<v1::ListenerFact> own = OwnListeners(input, resource, node);
-        if (own.empty()) return NotSeen("no listener of the unit was observed");
+        if (own.empty()) return NotSeen("no listening socket was found for the unit");
         for (const v1::ListenerFact& listener : own) {
           const auto nodes = listening.find(listener.address());
           if (nodes != listening.end() && nodes->second.size() > 1) {
-            return Bad(absl::StrCat("listens on ", listener.address(), ", as ", absl::StrJoin(nodes->second, " and "), " do"));
+            return Bad(absl::StrCat("listens on ", listener.address(), ", an address shared by ",
+                                    absl::StrJoin(nodes->second, " and ")));
           }
           for (const auto& [other, address] : addresses) {
             if (other != node && address == listener.address()) {
-              return Bad(absl::StrCat("listens on ", address, ", which is ", other, "'s"));
+              return Bad(absl::StrCat("listens on ", address, ", which belongs to ", other));
             }
           }
         }
         return Good(IsAny(own[0].address()) ? "listens on every address" : absl::StrCat("listens on ", own[0].address()));
       },
-      "no node listens on another node's address", "listens on an address that another node holds");
+      "no node listens on another node's address", "the instance uses another node's address");
 }
 
 Verdict SameEverywhere(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -196,15 +197,16 @@ Verdict HttpAnswers(const CheckInput& input, const v1::ResourceDescription& reso
       input, resource,
       [&](const std::string& node) {
         const HostView* const host = FreshHost(input, node, &Freshness::http);
-        if (host == nullptr) return NotSeen("its agent has not sent a health request");
+        if (host == nullptr) return NotSeen("no current health check result from the agent on this host");
         const v1::HttpFact* const http = HttpOf(*host, resource);
-        if (http == nullptr) return NotSeen("the description has no health request");
+        if (http == nullptr) return NotSeen("the description defines no health check");
         if (!http->error().empty()) return Seen{http->healthy(), http->error()};
-        return Seen{http->healthy(),
-                    absl::StrCat("HTTP ", http->status(), " in ", http->latency_us() / 1000, " ms",
-                                 http->body_matches() == v1::ANSWER_NO ? ", its body does not match" : "")};
+        return Seen{http->healthy(), absl::StrCat("HTTP ", http->status(), " in ", http->latency_us() / 1000, " ms",
+                                                  http->body_matches() == v1::ANSWER_NO
+                                                      ? ", but the response body does not match health.text"
+                                                      : "")};
       },
-      "answers as described on every node", "does not answer as described");
+      "the health check passes on every node", "the health check fails");
 }
 
 // The certificates that instances themselves show, where they speak TLS.
@@ -213,9 +215,9 @@ Verdict InstanceCertificates(const CheckInput& input, const v1::ResourceDescript
       RunningNodes(input, resource),
       [&](const std::string& node) {
         const HostView* const host = FreshHost(input, node, &Freshness::http);
-        if (host == nullptr) return NotSeen("its agent did not report it");
+        if (host == nullptr) return NotSeen("no current data from the agent on this host");
         const v1::HttpFact* const fact = HttpOf(*host, resource);
-        if (fact == nullptr) return NotSeen("it was not checked");
+        if (fact == nullptr) return NotSeen("the certificate was not checked");
         if (!fact->has_certificate_ends_at()) return Good(fact->tls() ? "" : "plain text");
         const absl::Time end = FromProto(fact->certificate_ends_at());
         const std::string day = absl::FormatTime("%Y-%m-%d %H:%M:%SZ", end, absl::UTCTimeZone());
@@ -236,21 +238,22 @@ std::vector<Check> PortChecks() {
       {"ports.stranger", v1::SEVERITY_FATAL, "No other process holds the described ports",
        "the control group of each listening socket's owner",
        "Another process on the port prevents Jetty from starting, or takes some of its connections.",
-       "run ss -ltnp 'sport = :PORT' on that node, and stop the other process; if it is Jetty in a container, let the "
-       "container run in the unit's control group",
+       "run ss -ltnp 'sport = :PORT' on that node, and stop the other process. If that process is Jetty in a "
+       "container, run the container in the unit's control group",
        nullptr, NoStranger},
       {"ports.loopback", v1::SEVERITY_FATAL, "Other hosts can reach the ports",
        "addresses of the unit's listening sockets",
-       "On a loopback address, the health check on the node passes although no client can connect.",
+       "If the application listens only on a loopback address, the local health check passes although no client can "
+       "connect.",
        "in start.ini or start.d, remove jetty.http.host or set it to an address of the node", nullptr,
        NotOnLoopbackOnly},
       {"ports.own-address", v1::SEVERITY_FATAL, "Each node listens on its own addresses",
        "addresses of the unit's listening sockets, compared between nodes and with the description",
-       "A floating address reaches only one node at a time.",
+       "If instances listen on a floating address, only the node that currently holds the address can be reached.",
        "in start.ini or start.d, set jetty.http.host to the node's own address", nullptr, OnOwnAddress},
-      {"ports.same-everywhere", v1::SEVERITY_WARNING, "Every node listens in the same way",
+      {"ports.same-everywhere", v1::SEVERITY_WARNING, "All nodes listen on the same ports and kinds of address",
        "the ports and the kinds of address that each node listens on",
-       "A difference goes unnoticed until that node is the only one in service.",
+       "A node that is configured differently goes unnoticed until it is the only one in service.",
        "compare jetty.http.host and jetty.http.port between nodes", nullptr, SameEverywhere},
       {"http.answers", v1::SEVERITY_FATAL, "Every instance answers HTTP as described",
        "the HTTP status of each node's local health check, and the response body if the description sets health.text",
@@ -259,7 +262,8 @@ std::vector<Check> PortChecks() {
       {"http.certificate", v1::SEVERITY_WARNING, "Jetty's own certificate is valid for three more weeks",
        "the certificate that each instance presents on its health port",
        "Once the certificate expires, load balancers and clients that verify it reject the instance.",
-       "renew it in Jetty's keystore, then run 'jettyfleet rollout start --restart'", nullptr, InstanceCertificates},
+       "renew the certificate in Jetty's keystore, then run 'jettyfleet rollout start --restart'", nullptr,
+       InstanceCertificates},
   };
 }
 

@@ -67,7 +67,7 @@ void AddNodeObstacles(const CheckInput& input, const v1::PrimitiveFact& primitiv
   }
   for (const v1::FailureFact& failure : cluster.failures()) {
     if (failure.node() != node || PrimitiveOf(failure.resource()) != primitive.id()) continue;
-    obstacles->Add(absl::StrCat("its ", failure.operation(), " has failed there"),
+    obstacles->Add(absl::StrCat("the ", failure.operation(), " operation failed on this node"),
                    {MakeStep(v1::RemedyStep::KIND_CLEAN_UP_RESOURCE, primitive.id())});
     break;
   }
@@ -81,12 +81,12 @@ void AddConstraintObstacles(const v1::CibFact& cib, const v1::PrimitiveFact& pri
     const bool is_plain =
         !location.has_rule() && !location.names_others() && !absl::StartsWith(location.id(), "jettyfleet-");
     obstacles->Add(
-        absl::StrCat("constraint ", location.id(), " bans it"),
+        absl::StrCat("constraint ", location.id(), " bans the resource from this node"),
         is_plain ? RemedySteps{MakeStep(v1::RemedyStep::KIND_DELETE_CONSTRAINT, location.id())} : RemedySteps{});
   }
   for (const v1::ReleaseRuleFact& rule : cib.release_rules()) {
     if (!NamesPrimitive(rule.resource(), primitive) || MayServe(rule, node)) continue;
-    obstacles->Add("the node's release is not allowed to serve (see resource.releases)");
+    obstacles->Add("the node is not recorded as having the required release (see resource.releases)");
   }
 }
 
@@ -99,18 +99,21 @@ void AddSuspects(const CheckInput& input, const v1::PrimitiveFact& primitive, Ve
   std::vector<std::string> names;
   const auto is_ours = [&primitive](const std::string& name) { return NamesPrimitive(name, primitive); };
   const auto add = [verdict](const RemedySteps& steps, const std::string& what) {
-    verdict->candidates.push_back({.steps = steps,
-                                   .explanation = absl::StrCat("Pacemaker would start an instance without ", what),
-                                   .diagnosis_only = true});
+    verdict->candidates.push_back(
+        {.steps = steps,
+         .explanation = absl::StrCat("Pacemaker is prevented from starting an instance by ", what),
+         .diagnosis_only = true});
   };
   for (const v1::ConstraintFact& constraint : dc->constraints()) {
     if (constraint.optional_order() || absl::c_none_of(constraint.resources(), is_ours)) continue;
     if (all.size() == kMaxSuspects) break;
     all.push_back(MakeStep(v1::RemedyStep::KIND_DELETE_CONSTRAINT, constraint.id()));
     names.push_back(absl::StrCat(constraint.id(), " (", constraint.text(), ")"));
-    add({all.back()}, absl::StrCat("constraint ", names.back(), "; provide what it requires"));
+    add({all.back()}, absl::StrCat("constraint ", names.back(), "; make sure that this constraint can be satisfied"));
   }
-  if (all.size() > 1) add(all, absl::StrCat("constraints ", absl::StrJoin(names, ", "), "; provide what they require"));
+  if (all.size() > 1)
+    add(all, absl::StrCat("constraints ", absl::StrJoin(names, ", "),
+                          "; make sure that these constraints can be satisfied"));
 }
 
 }  // namespace
@@ -121,7 +124,7 @@ std::string WhoKeepsNodeOut(const CheckInput& input, const std::string& node) {
   const v1::MaintenanceFact& maintenance = host->second.report.maintenance();
   if (IsOutByHand(maintenance)) return WhoHasIt(maintenance);
   if (maintenance.phase() == v1::MaintenanceFact::PHASE_OVER || maintenance.task().empty()) return "";
-  return absl::StrCat("task ", maintenance.task(), " has not finished there");
+  return absl::StrCat("task ", maintenance.task(), " has not finished on this node");
 }
 
 RemedySteps StepsToReturnNode(const CheckInput& input, const v1::ClusterNodeFact& node) {
@@ -200,9 +203,10 @@ void ExplainMissingInstances(const CheckInput& input, const v1::ResourceDescript
   verdict->candidates = AllThenEach(parts);
   if (unexplained.empty()) return;
   AddSuspects(input, *primitive, verdict);
-  verdict->if_cause_unknown = absl::StrCat("the cause on ", absl::StrJoin(unexplained, ", "),
-                                           " is unknown; 'crm_simulate -sL' shows Pacemaker's scores, and its log on ",
-                                           DcCluster(input)->dc(), " shows its decisions");
+  verdict->if_cause_unknown =
+      absl::StrCat("the cause on ", absl::StrJoin(unexplained, ", "),
+                   " is unknown; 'crm_simulate -sL' shows Pacemaker's scores, and the Pacemaker log on ",
+                   DcCluster(input)->dc(), " shows its decisions");
 }
 
 }  // namespace jettyfleet

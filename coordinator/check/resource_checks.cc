@@ -17,7 +17,7 @@
 namespace jettyfleet {
 namespace {
 
-constexpr char kNoDc[] = "the DC did not report it";
+constexpr char kNoDc[] = "no current data from the DC";
 
 // A check of the resource's primitive, which is unknown where the DC's CIB says nothing of it.
 template <Verdict (*Look)(const CheckInput&, const v1::ResourceDescription&, const v1::PrimitiveFact*)>
@@ -56,11 +56,12 @@ Verdict Monitor(const CheckInput&, const v1::ResourceDescription& resource, cons
     as_described |= IntervalMilliseconds(monitor->interval()) == wanted;
   }
   if (intervals.empty() && is_disabled) {
-    return Failed("its monitor operation is disabled (enabled=false), so Pacemaker never checks it");
+    return Failed("the monitor operation is disabled (enabled=false), so Pacemaker never checks the resource");
   }
-  if (intervals.empty()) return Failed("it has no monitor operation, so Pacemaker never checks it");
+  if (intervals.empty()) return Failed("the resource has no monitor operation, so Pacemaker never checks it");
   const std::string text = absl::StrCat("every ", absl::StrJoin(intervals, " and "));
-  return as_described ? Passed(text) : Failed(absl::StrCat(text, "; the description has ", IntervalText(wanted)));
+  return as_described ? Passed(text)
+                      : Failed(absl::StrCat(text, ", but the description specifies ", IntervalText(wanted)));
 }
 
 Verdict Cloned(const CheckInput&, const v1::ResourceDescription&, const v1::PrimitiveFact* found) {
@@ -80,11 +81,12 @@ Verdict CloneSettings(const CheckInput& input, const v1::ResourceDescription& re
   std::vector<std::string> wrong;
   const bool is_number = max.empty() || absl::SimpleAtoi(max, &instances);
   if (!is_number || !CloneMaxFits(resource, instances, NodesOf(input).size())) {
-    wrong.push_back(absl::StrCat("clone-max is ", max.empty() ? "not set" : max, ", the description has ", wanted_max));
+    wrong.push_back(
+        absl::StrCat("clone-max is ", max.empty() ? "not set" : max, ", but the description specifies ", wanted_max));
   }
   if ((node_max.empty() ? "1" : node_max) != wanted_node_max) {
     wrong.push_back(absl::StrCat("clone-node-max is ", node_max.empty() ? "not set" : node_max,
-                                 ", the description has ", wanted_node_max));
+                                 ", but the description specifies ", wanted_node_max));
   }
   if (!wrong.empty()) return Failed(absl::StrJoin(wrong, "; "));
   return Passed(absl::StrCat("clone-max ", max.empty() ? "not set" : max, ", clone-node-max ", wanted_node_max));
@@ -96,7 +98,7 @@ Verdict CloneSettingsOnClone(const CheckInput&, const v1::ResourceDescription&, 
     const std::string value = MetaValue(found->meta(), name);
     if (!value.empty()) misplaced.push_back(absl::StrCat(name, "=", value));
   }
-  if (misplaced.empty()) return Passed("no clone setting is on the primitive");
+  if (misplaced.empty()) return Passed("the primitive has no misplaced clone settings");
   return Failed(absl::StrCat(absl::StrJoin(misplaced, ", "), " is set on the primitive ", found->id(),
                              ", where it has no effect"));
 }
@@ -116,8 +118,8 @@ Verdict Instances(const CheckInput& input, const v1::ResourceDescription& resour
     started += instances;
     const bool may = std::count(allowed.begin(), allowed.end(), node) > 0;
     if (!may || instances > static_cast<int>(std::max<uint32_t>(1, resource.clone_node_max()))) strange.push_back(node);
-    verdict.evidence.emplace_back(node,
-                                  absl::StrCat(instances, " started", may ? "" : ", but the description allows none"));
+    verdict.evidence.emplace_back(
+        node, absl::StrCat(instances, " started", may ? "" : ", but the description allows none on this node"));
   }
   for (const std::string& node : allowed) {
     if (count.contains(node)) continue;
@@ -131,7 +133,7 @@ Verdict Instances(const CheckInput& input, const v1::ResourceDescription& resour
   if (!strange.empty()) {
     absl::StrAppend(&verdict.summary, "; too many on ", absl::StrJoin(strange, ", "));
     verdict.hosts = strange;
-    verdict.remedy = "jettyfleet plan -f cluster.yaml, then jettyfleet apply -f cluster.yaml";
+    verdict.remedy = "run 'jettyfleet plan -f cluster.yaml', then 'jettyfleet apply -f cluster.yaml'";
   } else if (started < wanted) {
     ExplainMissingInstances(input, resource, &verdict);
   }
@@ -141,18 +143,21 @@ Verdict Instances(const CheckInput& input, const v1::ResourceDescription& resour
 
 Verdict Releases(const CheckInput& input, const v1::ResourceDescription& resource, const v1::PrimitiveFact* found) {
   const std::vector<std::string> allowed = NodesOf(input);
-  Verdict verdict = Passed("no release rule keeps the resource off a node");
+  Verdict verdict = Passed("no node is excluded for having the wrong release");
   std::set<std::string> hosts;
   for (const HoldingRule& rule : HoldingRules(resource, found->clone(), {allowed.begin(), allowed.end()}, *DcCib(input),
                                               *DcCluster(input))) {
-    const std::string why =
-        absl::StrCat(rule.mark, rule.is_described ? ": the node's release is unknown or not allowed to serve"
-                                                  : ": the rule belongs to no archive in the description");
+    const std::string why = absl::StrCat(
+        rule.mark, rule.is_described ? ": the node's release is unknown or is not one that this location rule allows"
+                                     : ": this location rule does not match any archive in the description");
     for (const std::string& node : rule.nodes) verdict.evidence.emplace_back(node, why);
     hosts.insert(rule.nodes.begin(), rule.nodes.end());
   }
   if (hosts.empty()) return verdict;
-  return Failed(verdict, absl::StrCat("release rules keep the resource off ", absl::StrJoin(hosts, ", ")), hosts);
+  return Failed(
+      verdict,
+      absl::StrCat("location rules that require a specific release keep the resource off ", absl::StrJoin(hosts, ", ")),
+      hosts);
 }
 
 std::string Trouble(const v1::InstanceFact& instance) {
@@ -189,7 +194,7 @@ Verdict Healthy(const CheckInput& input, const v1::ResourceDescription& resource
 // leaves out is as it should be.
 Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription&, const v1::PrimitiveFact* found) {
   const auto is_ours = [&](const std::string& name) { return name == found->id() || name == found->clone(); };
-  Verdict verdict = Passed("no constraint made outside jettyfleet names the resource");
+  Verdict verdict = Passed("the resource has no constraints that were created outside jettyfleet");
   for (const v1::LocationFact& location : DcCib(input)->locations()) {
     if (!is_ours(location.resource()) || absl::StartsWith(location.id(), "cli-") ||
         absl::StartsWith(location.id(), "jettyfleet-")) {
@@ -209,8 +214,9 @@ Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription&, const
     return Unknown(absl::StrCat("order and colocation: ", WhyNotInspected(input, DcCluster(input)->dc())));
   }
   if (verdict.evidence.empty()) return verdict;
-  return Failed(verdict, absl::StrCat(verdict.evidence.size(),
-                                      " constraints made outside jettyfleet may pin the resource or hold it back"));
+  return Failed(verdict,
+                absl::StrCat(verdict.evidence.size(),
+                             " constraints created outside jettyfleet may restrict where or when the resource runs"));
 }
 
 struct Order {
@@ -280,8 +286,9 @@ std::vector<RemedyCandidate> InterleaveCandidates(const v1::CibFact& cib, const 
   }
   std::vector<RemedyCandidate> candidates = AllThenEach(interleave);
   for (RemedyCandidate& candidate :
-       AllThenEach(optional, "an optional order lets the later clone run without the earlier one, which is right only "
-                             "if the application tolerates that")) {
+       AllThenEach(optional,
+                   "with an optional order constraint, the dependent clone can run without the clone that it depends "
+                   "on; make sure that the application tolerates that")) {
     candidates.push_back(std::move(candidate));
   }
   return candidates;
@@ -292,7 +299,7 @@ std::vector<RemedyCandidate> InterleaveCandidates(const v1::CibFact& cib, const 
 Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& resource) {
   const v1::CibFact* const cib = DcCib(input);
   const v1::ClusterFact* const cluster = DcCluster(input);
-  if (cib == nullptr || cluster == nullptr) return Unknown("the DC did not report it");
+  if (cib == nullptr || cluster == nullptr) return Unknown("no current data from the DC");
   const v1::PrimitiveFact* const found = FindResource(resource, *cib);
   if (found == nullptr || found->clone().empty()) return Unknown("the resource does not exist or is not cloned");
   const v1::Inspection* const dc = InspectionOf(input, cluster->dc());
@@ -310,14 +317,14 @@ Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& reso
     if (fact != nullptr && fact->first_action() == "promote") {
       verdict.evidence.emplace_back(
           "", absl::StrCat(order.constraint, ": ", order.then, " is ordered after the promotion of ", order.first,
-                           ": all its instances restart when another node is promoted, and with interleave they would "
-                           "run on the promoted node only"));
+                           ": all instances of the dependent clone restart when another node is promoted. With "
+                           "interleave=true, that clone would run only on the promoted node"));
       continue;
     }
     verdict.evidence.emplace_back(
-        "",
-        absl::StrCat(order.constraint, ": ", order.then, " is ordered after ", order.first,
-                     " without interleave=true: all its instances restart when ", order.first, " starts on any node"));
+        "", absl::StrCat(order.constraint, ": ", order.then, " is ordered after ", order.first,
+                         " without interleave=true: all instances of the dependent clone restart when ", order.first,
+                         " starts on any node"));
   }
   if (faulty.empty()) return verdict;
   verdict.candidates = InterleaveCandidates(*cib, faulty);
@@ -327,7 +334,7 @@ Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& reso
 }  // namespace
 
 std::vector<Check> ResourceChecks() {
-  static constexpr char kApply[] = "jettyfleet plan -f cluster.yaml, then jettyfleet apply -f cluster.yaml";
+  static constexpr char kApply[] = "run 'jettyfleet plan -f cluster.yaml', then 'jettyfleet apply -f cluster.yaml'";
   return {
       {"resource.exists", v1::SEVERITY_FATAL, "A cluster resource runs the unit",
        "primitives of class systemd in the CIB", "Without a resource, nothing restarts the unit after a failure.",
@@ -345,34 +352,35 @@ std::vector<Check> ResourceChecks() {
       {"resource.clone-settings-on-clone", v1::SEVERITY_WARNING,
        "Clone settings are set on the clone, not on the primitive", "the primitive's meta attributes",
        "Clone settings have no effect on the primitive. A common cause is 'pcs resource create … clone … meta'.",
-       kApply, nullptr,
-       OfPrimitive<CloneSettingsOnClone>},
+       kApply, nullptr, OfPrimitive<CloneSettingsOnClone>},
       {"resource.instances", v1::SEVERITY_FATAL, "Instances run on the nodes that the description lists",
-       "crm_mon on the DC", "Every missing instance reduces capacity.",
-       "remove the cause that the finding names for each node", nullptr, Instances},
-      {"resource.releases", v1::SEVERITY_WARNING, "No release rule keeps the resource off a node",
-       "rules jettyfleet-release-… in the CIB, and the nodes' attributes of the same name",
-       "After a rollout, only nodes with the new release may serve. A node that joins later waits until it has that "
-       "release.",
-       "'jettyfleet rollout list' shows whether the node is being brought up to date; 'jettyfleet plan -f "
-       "cluster.yaml' lists rules that belong to no described archive, and 'apply' removes them",
+       "crm_mon on the DC", "Every missing instance reduces capacity.", "fix the cause shown for each node", nullptr,
+       Instances},
+      {"resource.releases", v1::SEVERITY_WARNING, "No node is excluded for having the wrong release",
+       "the location rules that require a specific release (jettyfleet-release-…), and the node attributes of the same "
+       "name that record each node's release",
+       "After a rollout, only nodes with the new release may run the application. A node that joins later runs no "
+       "instance until it has that release.",
+       "'jettyfleet rollout list' shows whether the node is being updated. 'jettyfleet plan -f cluster.yaml' lists "
+       "location rules that do not match any archive in the description, and 'apply' removes them",
        nullptr, OfPrimitive<Releases>},
       {"resource.healthy", v1::SEVERITY_FATAL, "No instance is blocked, failed, unmanaged or disabled",
        "crm_mon on the DC", "Pacemaker does not start, stop or recover an unmanaged or blocked instance.",
-       "correct what made an instance fail and clean up its failures; enable and manage the resource when work on it "
-       "is finished",
+       "if an instance failed, fix the cause and clean up the failures. If the resource is disabled or unmanaged, "
+       "enable or manage it again when your maintenance work is finished",
        nullptr, Healthy},
       {"resource.not-pinned", v1::SEVERITY_WARNING, "No constraint pins the resource",
        "location, order, colocation and ticket constraints that name the resource or its clone",
-       "An instance that must wait for another resource, or avoid a node, can be missing when it is needed.",
-       "list them with 'pcs constraint --full', and delete those that are no longer needed", nullptr,
+       "A constraint can keep an instance from starting, by banning it from a node or making it wait for another "
+       "resource.",
+       "list the constraints with 'pcs constraint --full', and delete those that are no longer needed", nullptr,
        OfPrimitive<NotPinned>},
       {"resource.interleave", v1::SEVERITY_WARNING, "Ordered clones are interleaved",
-       "order constraints between clones, and the interleave setting of the later clone",
-       "Without interleave, all instances of the later clone restart whenever the earlier one starts on any node, for "
-       "example when a node returns.",
-       "set interleave=true on the later clone if the earlier one is started (not promoted) on all the same nodes; "
-       "otherwise make the order optional",
+       "order constraints between clones, and the interleave setting of the dependent ('then') clone",
+       "Without interleave, all instances of the dependent ('then') clone restart whenever the 'first' clone starts on "
+       "any node, for example when a node returns.",
+       "set interleave=true on the dependent clone if both clones run on the same nodes and the order constraint waits "
+       "for a start, not a promotion. Otherwise, make the constraint optional",
        nullptr, Interleaved},
   };
 }

@@ -37,8 +37,8 @@ Verdict Servers(const CheckInput& input) {
           const bool is_others = server->backup() || LeadsElsewhere(input.view, backend.described->host(), *server);
           if (node.empty() && is_others) continue;
           if (node.empty()) {
-            wrong.push_back(
-                absl::StrCat(server->server(), " (", server->address(), ") belongs to no node in the description"));
+            wrong.push_back(absl::StrCat(server->server(), " (", server->address(),
+                                         ") is not assigned to any node in the description"));
           } else if (!server->error().empty()) {
             wrong.push_back(absl::StrCat(server->server(), ": ", server->error()));
           } else {
@@ -56,7 +56,7 @@ Verdict Servers(const CheckInput& input) {
         if (served.empty()) return NotSeen("the load balancer reported no servers in this backend");
         return Good(absl::StrJoin(served, ", "));
       },
-      "each node has a server, and each server a node", "servers and nodes do not match");
+      "the load balancer's servers match the nodes", "servers and nodes do not match");
 }
 
 Verdict Addresses(const CheckInput& input) {
@@ -70,7 +70,7 @@ Verdict Addresses(const CheckInput& input) {
           if (!is_same || server.address().empty() || other->server() == server.server()) continue;
           if (NodeOf(backend, *other).empty()) continue;
           return Bad(absl::StrCat("(", server.address(), ":", server.port(), ") points to the same target as ",
-                                  other->server(), " does"));
+                                  other->server()));
         }
         return Good("");
       },
@@ -94,7 +94,7 @@ Verdict Up(const CheckInput& input) {
                                       : Serving{TakesTraffic(server), StateWords(server)};
         return Seen{fits.answer, absl::StrCat("is ", fits.detail)};
       },
-      "no server is down", "a server is down, or up without an instance");
+      "no server is down", "a server is down (or is up although its node runs no instance)");
 }
 
 Verdict NotLeftOut(const CheckInput& input) {
@@ -117,12 +117,12 @@ Verdict NotLeftOut(const CheckInput& input) {
             absl::StrAppend(&trouble, ": ", DescribeQuarantine(*quarantine));
           } else {
             absl::StrAppend(&trouble, ", held by a jettyfleet lease (", lease.operation_id(),
-                            "); 'jettyfleet route restore ", node, " --why TEXT' ends it");
+                            "); 'jettyfleet route restore ", node, " --why TEXT' ends the lease");
           }
         }
         return Bad(trouble);
       },
-      "no server is in drain, in maint or at reduced weight", "a server gets no traffic, or less than its share,");
+      "no server is drained, in maintenance or at reduced weight", "a server gets reduced traffic or no traffic");
 }
 
 Verdict OwnChecks(const CheckInput& input) {
@@ -138,7 +138,8 @@ Verdict OwnChecks(const CheckInput& input) {
 Verdict Reach(const CheckInput& input) {
   if (input.traffic.empty()) {
     return Unknown(
-        "the description has no traffic.url at the top level, or no instance serves behind a load balancer");
+        "cannot send test requests: either the description has no top-level traffic.url, or no instance is running "
+        "behind a load balancer");
   }
   Verdict verdict;
   verdict.passed = v1::ANSWER_YES;
@@ -157,26 +158,30 @@ Verdict Reach(const CheckInput& input) {
 
 std::vector<Check> RoutingChecks() {
   static constexpr char kConfig[] =
-      "compare the backend with what 'jettyfleet route render' prints for the description";
+      "compare the backend's configuration with the output of 'jettyfleet route render'";
   return {
       {"routing.described", v1::SEVERITY_WARNING, "Load balancers are described", "load_balancers in the description",
-       "Only described load balancers are drained before a node is taken out.",
+       "Before a node is taken out of service, it is drained only on the load balancers that the description lists.",
        "add load_balancers to the description (/usr/share/doc/jettyfleet*/cluster-yaml.md)", Described, nullptr},
       {"routing.servers", v1::SEVERITY_FATAL, "The load balancer's servers match the nodes",
        "the load balancer's servers, compared with the description and the nodes",
-       "A node without a server gets no clients. A server without a node fails its share of the requests.", kConfig,
-       Servers, nullptr},
+       "A node that is missing from the backend gets no traffic. If a server in the backend has no node behind it, "
+       "requests to that server fail.",
+       kConfig, Servers, nullptr},
       {"routing.addresses", v1::SEVERITY_FATAL, "Each server has the address of its own node",
-       "addresses of the load balancer's servers, compared with those in the description and those that the nodes have",
-       "Otherwise, draining one node drains another.", kConfig, Addresses, nullptr},
-      {"routing.up", v1::SEVERITY_FATAL, "Every server is up", "the load balancer's status and its last check",
+       "addresses of the load balancer's servers, compared with the description and with the nodes' actual addresses",
+       "If a server has another node's address, jettyfleet drains the wrong node.", kConfig, Addresses, nullptr},
+      {"routing.up", v1::SEVERITY_FATAL, "Every server is up",
+       "each server's status and last health check on the load balancer",
        "The load balancer sends no requests to a server that it considers down.",
-       "run 'jettyfleet route show' and 'jettyfleet check --only resource.instances', then '--only http'", Up, nullptr},
+       "run 'jettyfleet route show' and 'jettyfleet check --only resource.instances', then 'jettyfleet check --only "
+       "http'",
+       Up, nullptr},
       {"routing.left-out", v1::SEVERITY_WARNING, "No server is drained or has a reduced weight",
        "the load balancer's administrative states and weights, and jettyfleet's leases",
-       "A forgotten drained server goes unnoticed until the others cannot carry the load.",
-       "end a lease with the command shown next to it; undo changes made outside jettyfleet with 'jettyfleet route "
-       "apply CLUSTER --take-over --why TEXT'",
+       "A server that is left drained by mistake goes unnoticed until the other servers cannot carry the load.",
+       "if a lease holds the server, run the command shown next to that server. To undo changes made outside "
+       "jettyfleet, run 'jettyfleet route apply CLUSTER --take-over --why TEXT'",
        NotLeftOut, nullptr},
       {"routing.own-checks", v1::SEVERITY_WARNING, "The load balancer checks the application",
        "the load balancer's last check of each server",
@@ -186,7 +191,7 @@ std::vector<Check> RoutingChecks() {
       {"routing.reach", v1::SEVERITY_FATAL, "Clients reach every node",
        "test requests, sent as new clients through every load balancer until each node has answered. The node is "
        "identified by a cookie or traffic.node_pattern, or else by the load balancer's counters",
-       "This is what clients experience, whatever the cluster reports.",
+       "Clients may be unable to reach a node even though the cluster reports it as healthy.",
        "run 'jettyfleet route show' and 'jettyfleet verify'", Reach, nullptr},
       SavedStatesCheck(),
   };

@@ -19,7 +19,8 @@ Verdict OnEachJetty(const CheckInput& input, const v1::ResourceDescription& reso
   const auto on = [&](const std::string&, const v1::ResourceInspection& inspected) {
     const v1::SessionConfigurationFact& sessions = inspected.sessions();
     if (!sessions.store().empty() && sessions.store() != "unknown") return look(sessions);
-    return NotSeen(sessions.error().empty() ? "its session store is unknown" : sessions.error());
+    return NotSeen(sessions.error().empty() ? "could not determine which session store this node uses"
+                                            : sessions.error());
   };
   return OnEachInspected(input, resource, on, when_good, when_bad);
 }
@@ -41,20 +42,20 @@ bool NoAffinity(const v1::ResourceDescription& resource) {
          resource.sessions().affinity() == Sessions::AFFINITY_UNSPECIFIED;
 }
 
-Verdict NoJettyConfiguration() { return NotApplicable("this check needs a standalone Jetty's configuration"); }
+Verdict NoJettyConfiguration() { return NotApplicable("this check works only with a standalone Jetty"); }
 
 bool IsDescribedAsLocal(const v1::ResourceDescription& resource) {
   return resource.sessions().store() == Sessions::STORE_MEMORY || resource.sessions().store() == Sessions::STORE_FILE;
 }
 
 Verdict Declared(const CheckInput&, const v1::ResourceDescription& resource) {
-  if (!resource.has_sessions()) return Failed("the description has no 'sessions'");
-  return Passed("the description has 'sessions'");
+  if (!resource.has_sessions()) return Failed("the description has no 'sessions' section");
+  return Passed("the description has a 'sessions' section");
 }
 
 Verdict Mode(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (RunsOtherServer(input, resource)) return NoJettyConfiguration();
-  if (!resource.has_sessions()) return Unknown("the description has no 'sessions'");
+  if (!resource.has_sessions()) return Unknown("the description has no 'sessions' section");
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
   const Sessions::Store store = resource.sessions().store();
   const bool cache_null = resource.sessions().cache_null();
@@ -94,8 +95,9 @@ Verdict WorkerNames(const CheckInput& input, const v1::ResourceDescription& reso
         const std::string& name = inspected.sessions().worker_name();
         if (name.empty()) {
           if (!inspected.sessions().error().empty()) return NotSeen(inspected.sessions().error());
-          return needed && !Alone(input) ? Bad("not set, so it is node0 as on every other node")
-                                         : Good("not set, and not needed");
+          return needed && !Alone(input)
+                     ? Bad("the worker name is not set, and the default (node0) is the same on every node")
+                     : Good("not set, and not needed");
         }
         if (nodes[name].size() < 2) return Good(name);
         return Bad(absl::StrCat(name, ", the same on ", absl::StrJoin(nodes[name], " and ")));
@@ -109,7 +111,7 @@ Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resour
   if (Alone(input)) return Passed("the cluster has only one node");
   if (!NoAffinity(resource)) return Passed("affinity keeps each client on the node that has its session");
   if (RunsOtherServer(input, resource)) {
-    if (!resource.has_sessions()) return Unknown("the description has no 'sessions'");
+    if (!resource.has_sessions()) return Unknown("the description has no 'sessions' section");
     if (!IsDescribedAsLocal(resource)) return NoJettyConfiguration();
     return Failed("logins are lost: the description says that each node keeps its own sessions, without affinity");
   }
@@ -118,9 +120,9 @@ Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resour
       [](const v1::SessionConfigurationFact& sessions) {
         return sessions.store() == "memory" ? Bad(Words(sessions)) : Good(Words(sessions));
       },
-      "sessions survive a change of node",
-      "logins are lost: sessions are in memory, and without affinity the next request may reach a node that lacks "
-      "them,");
+      "sessions are preserved when a client moves to another node",
+      "logins are lost when a client moves to another node: there is no affinity, and sessions are kept only in "
+      "memory");
 }
 
 Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -132,8 +134,8 @@ Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& reso
       [](const v1::SessionConfigurationFact& sessions) {
         return IsExternal(sessions.store()) && sessions.cache() != "null" ? Bad(Words(sessions)) : Good(Words(sessions));
       },
-      "no node answers from its own cached copy",
-      "nodes answer from their own cached copies, and updates are lost,");
+      "no node uses a locally cached copy of a session",
+      "session updates are lost because Jetty uses locally cached sessions");
 }
 
 Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -149,7 +151,7 @@ Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource
                                : Bad(absl::StrCat("flushOnResponseCommit=", flush.empty() ? "not set" : flush));
       },
       "sessions are stored before the response is sent",
-      "the next node may read a session before it is stored, and updates are lost,");
+      "session updates can be lost because Jetty sends the response before storing the session");
 }
 
 Verdict FileStore(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -165,7 +167,7 @@ Verdict FileStore(const CheckInput& input, const v1::ResourceDescription& resour
         return NoAffinity(resource) ? Bad("store file, without affinity") : Good("store file, with affinity");
       },
       "no node depends on session files of other nodes",
-      "Jetty reads a file store only when it starts, so nodes do not see each other's sessions,");
+      "nodes do not see each other's sessions, because Jetty reads the session files only at startup");
 }
 
 Verdict SecondLevel(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -176,13 +178,13 @@ Verdict SecondLevel(const CheckInput& input, const v1::ResourceDescription& reso
       [](const v1::SessionConfigurationFact& sessions) {
         return sessions.store() == "memcached" ? Bad("memcached, without a store behind it") : Good(Words(sessions));
       },
-      "no cache is used as a store", "memcached is only a cache, and no store is configured");
+      "no node uses memcached as its only session store", "memcached is only a cache, and no store is configured");
 }
 
 Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& resource) {
   const bool is_named = !resource.sessions().store_address().empty();
   if (!is_named && (NoneOfJettys(resource) || IsDescribedAsLocal(resource)) && RunsOtherServer(input, resource)) {
-    return NotApplicable("the description names no session store on the network");
+    return NotApplicable("the description does not specify an external session store");
   }
   if (NoneOfJettys(resource) && !is_named) return Passed("Jetty keeps no sessions");
   return OnEachInspected(
@@ -193,7 +195,7 @@ Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& r
           if (store == "memory" || store == "file") {
             return Good(absl::StrCat("needs none (", Words(inspected.sessions()), ")"));
           }
-          return NotSeen("the store's address is unknown; set sessions.store_address in the description");
+          return NotSeen("the session store's address is unknown; set sessions.store_address in the description");
         }
         std::vector<std::string> texts;
         v1::Answer reachable = v1::ANSWER_YES;
@@ -208,16 +210,17 @@ Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& r
         }
         return Seen{reachable, absl::StrJoin(texts, "; ")};
       },
-      "every node can reach the store", "the store does not answer");
+      "every node can reach the session store", "the session store is unreachable");
 }
 
 // Measured by clients that keep their cookies, and not read from the load balancer's configuration.
 Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (NoSessions(resource)) return Passed("the application keeps no sessions");
-  if (!resource.has_sessions()) return Unknown("the description has no 'sessions'");
+  if (!resource.has_sessions()) return Unknown("the description has no 'sessions' section");
   if (input.traffic.empty()) {
     return Unknown(
-        "the description has no traffic.url at the top level, or no instance serves behind a load balancer");
+        "cannot send test requests: either the description has no top-level traffic.url, or no instance is running "
+        "behind a load balancer");
   }
   const bool may_move = resource.sessions().affinity() == Sessions::AFFINITY_NONE;
   Verdict verdict;
@@ -265,24 +268,25 @@ Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resourc
 
 std::vector<Check> SessionChecks() {
   static constexpr char kAffinity[] =
-      "give the load balancer the affinity that 'jettyfleet route render' prints for it, and set sessions.affinity in "
-      "the description";
+      "configure session affinity on the load balancer as shown by 'jettyfleet route render', and set "
+      "sessions.affinity in the description";
   return {
       {"sessions.declared", v1::SEVERITY_WARNING, "The description states how sessions are kept",
-       "sessions in the description", "The other session checks depend on it.",
+       "the 'sessions' section of the description", "The other session checks depend on the 'sessions' section.",
        "add 'sessions' to the description (/usr/share/doc/jettyfleet*/cluster-yaml.md)", nullptr, Declared},
       {"sessions.mode", v1::SEVERITY_FATAL, "Jetty keeps sessions as described",
        "session modules, XML and properties of Jetty's configuration on each node",
-       "A node without the store loses every session it takes over.",
+       "If a node does not use the session store, clients that move to that node lose their sessions.",
        "enable the same session modules on every node (start.d), or correct the description", nullptr, Mode},
       {"sessions.worker-names", v1::SEVERITY_FATAL, "Worker names are distinct",
        "jetty.sessionIdManager.workerName, XML and JETTY_WORKER_INSTANCE on each node",
-       "With affinity by worker name, the load balancer cannot distinguish two nodes of the same name.",
+       "With affinity by worker name, the load balancer cannot distinguish two nodes with the same worker name.",
        "set jetty.sessionIdManager.workerName on each node, or JETTY_WORKER_INSTANCE in the unit's environment",
        nullptr, WorkerNames},
       {"sessions.login-loop", v1::SEVERITY_FATAL, "Logins last longer than one request",
        "where Jetty keeps sessions, and the affinity in the description",
-       "With sessions in memory and no affinity, the next request may reach a node that does not know the login.",
+       "With sessions in memory and no affinity, the next request may reach a node that does not have the user's "
+       "session.",
        kAffinity, nullptr, LoginLoop},
       {"sessions.stale-copies", v1::SEVERITY_FATAL, "No node answers from a stale cached session",
        "the session cache in Jetty's configuration, and the affinity in the description",
@@ -291,22 +295,23 @@ std::vector<Check> SessionChecks() {
        StaleCopies},
       {"sessions.flushed", v1::SEVERITY_WARNING, "Sessions are stored before the response is sent",
        "jetty.session.flushOnResponseCommit",
-       "By default Jetty stores a session after sending the response. The next request may arrive earlier, at another "
-       "node.",
+       "By default Jetty stores a session after sending the response. The next request may reach another node before "
+       "the session has been stored.",
        "set jetty.session.flushOnResponseCommit=true and jetty.session.savePeriod.seconds=60 in start.d on every node",
        nullptr, Flushed},
       {"sessions.file-store", v1::SEVERITY_FATAL, "Nodes do not depend on a file store to share sessions",
        "the session store in Jetty's configuration, and the affinity in the description",
        "Running instances do not share sessions through files, not even in a shared directory.",
-       "use session-store-jdbc, or use affinity and a directory on each node", nullptr, FileStore},
-      {"sessions.second-level", v1::SEVERITY_FATAL, "A session cache has a store behind it",
-       "the session store in Jetty's configuration", "Sessions that memcached drops are lost if no store is behind it.",
+       "use session-store-jdbc, or use affinity and a separate session directory on each node", nullptr, FileStore},
+      {"sessions.second-level", v1::SEVERITY_FATAL, "memcached is backed by a session store",
+       "the session store in Jetty's configuration",
+       "Without a backing store, a session is lost when memcached evicts it.",
        "enable a session store in addition to session-store-cache", nullptr, SecondLevel},
       {"sessions.store-reachable", v1::SEVERITY_FATAL, "Every node can reach the session store",
        "whether each node can connect to the store (PING for Redis, otherwise a TLS or TCP connection)",
        "A node that cannot reach the store still answers, but loses sessions.",
-       "check the network between that node and the store, and sessions.store_address in the description", nullptr,
-       StoreReachable},
+       "check the network between that node and the session store, and check sessions.store_address in the description",
+       nullptr, StoreReachable},
       {"sessions.affinity", v1::SEVERITY_FATAL, "Clients keep their sessions",
        "the sessions of four test clients, each sending four requests with its own cookies through every load balancer",
        "If affinity is configured but does not work, users are logged out repeatedly.", kAffinity, nullptr, Affinity},

@@ -54,7 +54,7 @@ UnitLook IsNot(const std::string& name, const std::set<std::string>& values) { r
 
 Verdict Found(const CheckInput& input, const v1::ResourceDescription& resource) {
   return OnEachUnit(input, resource, NodesOf(input), Is("LoadState", "loaded"),
-                    absl::StrCat(resource.unit(), ".service is on every node"),
+                    absl::StrCat(resource.unit(), ".service exists on every node"),
                     absl::StrCat(resource.unit(), ".service is not loaded"));
 }
 
@@ -89,7 +89,7 @@ Verdict NoRestart(const CheckInput& input, const v1::ResourceDescription& resour
 Verdict EndsWithJetty(const CheckInput& input, const v1::ResourceDescription& resource) {
   return OnEachUnit(input, resource, NodesOf(input), Is("RemainAfterExit", "no"),
                     "the unit stops when its processes exit",
-                    "the unit stays active after Jetty has died, so Pacemaker does not notice,");
+                    "Pacemaker would not notice a Jetty crash, because the unit stays active after its processes exit");
 }
 
 // systemd reports these settings with specifiers such as %H expanded, and takes them from the unit's files alone.
@@ -134,8 +134,9 @@ Verdict Identical(const CheckInput& input, const v1::ResourceDescription& resour
   Verdict verdict = Passed("the same on every node");
   std::vector<std::string> differing = Differing(values, known);
   if (files_are_current && !differing.empty() && std::all_of(differing.begin(), differing.end(), MayHoldSpecifier)) {
-    verdict.summary = absl::StrCat("the same files on every node; systemd fills in each node's own values in ",
-                                   absl::StrJoin(differing, ", "));
+    verdict.summary = absl::StrCat(
+        "the unit files are the same on every node; systemd expands specifiers to node-specific values in ",
+        absl::StrJoin(differing, ", "));
     differing.clear();
   }
   for (const std::string& name : differing) {
@@ -163,7 +164,7 @@ Verdict StopTimeout(const CheckInput& input, const v1::ResourceDescription& reso
         const std::string text = absl::StrCat("TimeoutStopSec=", microseconds / 1'000'000, "s");
         return microseconds / 1000 < theirs ? Good(text) : Bad(text);
       },
-      absl::StrCat("shorter than the stop operation's ", theirs / 1000, " s"),
+      absl::StrCat("TimeoutStopSec is shorter than the stop operation's timeout of ", theirs / 1000, " s"),
       absl::StrCat("TimeoutStopSec is not shorter than the stop operation's timeout (", theirs / 1000, " s)"));
 }
 
@@ -180,7 +181,7 @@ std::vector<Check> UnitChecks() {
        "Without the unit, no instance can start on that node.", "install Jetty on that node with the same unit name",
        nullptr, Found},
       {"unit.masked", v1::SEVERITY_FATAL, "The unit is not masked", "the unit's LoadState",
-       "Nothing can start a masked unit, not even the cluster.", "systemctl unmask UNIT", nullptr, NotMasked},
+       "Nothing can start a masked unit, not even the cluster.", "run 'systemctl unmask UNIT'", nullptr, NotMasked},
       {"unit.identical", v1::SEVERITY_WARNING, "The unit is identical on every node",
        "the unit's settings, and the content of its file, drop-ins and environment files (ignoring Pacemaker's own "
        "drop-in and the values of specifiers such as %H)",
@@ -188,8 +189,9 @@ std::vector<Check> UnitChecks() {
        "compare 'systemctl cat UNIT' between nodes; make the files the same, then run 'systemctl daemon-reload'",
        nullptr, Identical},
       {"unit.reloaded", v1::SEVERITY_WARNING, "systemd has loaded the current unit files",
-       "the unit's NeedDaemonReload property", "The next start uses the old settings.", "systemctl daemon-reload",
-       nullptr, Reloaded},
+       "the unit's NeedDaemonReload property",
+       "Until systemd reloads the unit files, it starts the unit with the old settings.",
+       "run 'systemctl daemon-reload'", nullptr, Reloaded},
       {"unit.enabled-at-boot", v1::SEVERITY_WARNING, "The unit is not started at boot",
        "the unit's UnitFileState property",
        "At boot, systemd would start the unit before the cluster has decided where it may run.",
@@ -199,7 +201,7 @@ std::vector<Check> UnitChecks() {
        "run 'systemctl disable --now TIMER'", nullptr, NoTimers},
       {"unit.restart", v1::SEVERITY_WARNING, "systemd does not restart the unit",
        "the unit's Restart= setting, on nodes where it is running",
-       "If systemd restarts the unit as well, Pacemaker does not see its failures.",
+       "If systemd restarts the unit automatically, Pacemaker does not notice that the unit failed.",
        "remove drop-ins that set Restart; Pacemaker sets Restart=no when it starts the unit", nullptr, NoRestart},
       {"unit.remains-active", v1::SEVERITY_FATAL, "The unit stops when Jetty exits",
        "the unit's RemainAfterExit property",

@@ -167,7 +167,7 @@ std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
   if (found == input.hosts.end()) return "no agent is connected";
   const absl::StatusOr<v1::Inspection>& inspection = found->second.inspection;
   if (!inspection.ok()) return std::string(inspection.status().message());
-  return inspection->error().empty() ? "the inspection did not report it" : inspection->error();
+  return inspection->error().empty() ? "the agent's report lacks the data for this check" : inspection->error();
 }
 
 std::optional<std::string> SettingOf(const SettingFacts& settings, const std::string& name) {

@@ -63,7 +63,7 @@ class Describer {
         jettys_.push_back(&primitive);
       } else {
         Remark(absl::StrCat(primitive.id(), " is left out: its group ", primitive.group(),
-                            " runs on one node at a time, and a description contains only clones"));
+                            " runs on one node at a time, and jettyfleet manages only clones"));
       }
     }
   }
@@ -127,7 +127,7 @@ class Describer {
     outside_.set_type(unit);
     jettys_.push_back(&outside_);
     Remark(absl::StrCat(unit, ".service runs outside the cluster, on ", absl::StrJoin(NodesWithJava(java_, unit), ", "),
-                        "; check that it is your application; 'jettyfleet plan' shows what would be created"));
+                        ". Check that this unit is your application. 'jettyfleet plan' shows what would be created"));
   }
 
   void RemarkOnOtherJava() {
@@ -155,11 +155,14 @@ class Describer {
       others.push_back(absl::StrCat(primitive.id(), " (", primitive.resource_class(), ":", primitive.type(), ")"));
     }
     return absl::NotFoundError(OneLine(absl::StrCat(
-        "no resource of cluster ", result_.description.cluster(),
-        " is a clone that runs a Jetty unit (systemd:jetty...) or another unit with a listening JVM; ",
-        outside.empty() ? "" : absl::StrCat("outside the cluster, JVMs listen in ", absl::StrJoin(outside, ", "), "; "),
-        "it has ",
-        others.empty() ? "none at all; " : absl::StrCat(absl::StrJoin(others, ", "), "; if none of these runs Jetty, "),
+        "found no application in cluster ", result_.description.cluster(),
+        ": no clone runs a Jetty unit (systemd:jetty...) or another unit with a listening JVM. ",
+        outside.empty()
+            ? ""
+            : absl::StrCat("Units with a listening JVM outside the cluster: ", absl::StrJoin(outside, ", "), ". "),
+        "The cluster has ",
+        others.empty() ? "no resources. To write a description, "
+                       : absl::StrCat(absl::StrJoin(others, ", "), ". If none of these runs Jetty, "),
         "copy the example in /usr/share/doc/jettyfleet*/install.md; 'jettyfleet plan' shows what would be created")));
   }
 
@@ -179,8 +182,8 @@ class Describer {
     *description().mutable_nodes() = {allowed_nodes_.begin(), allowed_nodes_.end()};
     for (const auto& [node, why] : why_not) {
       if (allowed_nodes_.contains(node)) continue;
-      Remark(
-          absl::StrCat("nodes: ", node, " is left out, because ", why, "; if that is unintended, add it to 'nodes'"));
+      Remark(absl::StrCat("nodes: ", node, " is left out, because ", why,
+                          "; if that is unintended, add the node to 'nodes'"));
     }
   }
 
@@ -286,9 +289,10 @@ class Describer {
     for (const auto& [node, host] : view_.nodes) {
       if (host.connected && HttpHealthy(host, known) == v1::ANSWER_YES) return;
     }
-    Remark(absl::StrCat(known.name(),
-                        ": ports and health were taken from the stored description, but no node answers on ",
-                        known.health().port(), known.health().path(), " as described; check them"));
+    Remark(absl::StrCat(
+        known.name(),
+        ": 'ports' and 'health' were copied from the stored description, but no node passes the health check on ",
+        known.health().port(), known.health().path(), "; check both settings"));
   }
 
   void GuessPort(std::set<uint32_t>* taken, v1::ResourceDescription* resource) {
@@ -298,7 +302,7 @@ class Describer {
     SetUsualHealth(resource);
     Remark(absl::StrCat(resource->name(), ": port ", port, " and the health check http://NODE:", port,
                         "/ with status 200 are guesses, because no port of ", resource->unit(),
-                        " was found; check them before you apply this"));
+                        " was found; check them before you apply this description"));
   }
 
   static void SetUsualHealth(v1::ResourceDescription* resource) {
@@ -420,11 +424,13 @@ void DescribeReleases(const std::string& node, const v1::ActionResult& answer, D
       for (const std::string& path : ReleasePathsIn(*inspected)) resource.mutable_identity()->add_archives(path);
       const MaybeProblem problem = FindProblem(result->description);
       if (resource.has_identity() && !problem.has_value()) continue;
-      why = problem.has_value() ? absl::StrCat(problem->path, " ", problem->what) : "no WAR, jar or tree was found";
+      why = problem.has_value() ? absl::StrCat(problem->path, " ", problem->what)
+                                : "no WAR, jar or application directory was found";
       resource.clear_identity();
     }
-    result->remarks.push_back(OneLine(absl::StrCat(resource.name(), ": its release on ", node, " is unknown (", why,
-                                                   "); set identity.archives before the first rollout")));
+    result->remarks.push_back(
+        OneLine(absl::StrCat(resource.name(), ": could not identify the application's files on ", node, " (", why,
+                             "); set identity.archives before the first rollout")));
   }
 }
 

@@ -45,7 +45,7 @@ std::optional<google::protobuf::Duration> Seconds(const std::string& id, const s
     return ToProto(absl::Milliseconds(milliseconds));
   }
   remarks->push_back(absl::StrCat(id, ": ", what, " is \"", text,
-                                  "\", but a description allows only whole seconds, 1s to ",
+                                  "\", but a description allows only whole seconds from 1s to ",
                                   absl::FormatDuration(most)));
   return std::nullopt;
 }
@@ -59,8 +59,9 @@ void DescribeMonitor(const v1::PrimitiveFact& found, v1::ResourceDescription* re
   if (monitors.empty()) return;
   const v1::OperationFact& monitor = *monitors.front();
   if (monitor.disabled()) {
-    remarks->push_back(
-        absl::StrCat(found.id(), ": its monitor is disabled, so Pacemaker never checks it; 'apply' would enable it"));
+    remarks->push_back(absl::StrCat(found.id(),
+                                    ": the monitor operation is disabled, so Pacemaker never checks the resource; "
+                                    "'apply' would enable the monitor"));
   }
   const auto timeout = Seconds(found.id(), "timeout of monitor", monitor.timeout(), kLongestOperation, remarks);
   if (timeout.has_value()) *resource->mutable_monitor_timeout() = *timeout;
@@ -199,8 +200,7 @@ void RemarkOnConstraints(const v1::CibFact& cib, const v1::ClusterDescription& k
   const auto is_fencing = [](const v1::PrimitiveFact& primitive) { return primitive.resource_class() == "stonith"; };
   if (cib.primitives_size() - std::count_if(cib.primitives().begin(), cib.primitives().end(), is_fencing) < 2) return;
   remarks->push_back(
-      "order and colocation constraints, if there are any, are left unchanged by 'apply'; list them with 'pcs "
-      "constraint'");
+      "'apply' does not change order and colocation constraints; list them with 'pcs constraint'");
 }
 
 void RemarkOnCluster(const v1::CibFact& cib, const v1::ClusterFact& cluster, const v1::ClusterDescription& known,
@@ -222,8 +222,9 @@ void RemarkOnCluster(const v1::CibFact& cib, const v1::ClusterFact& cluster, con
     if (!IsJetty(primitive, known) && primitive.resource_class() != "stonith") others.push_back(primitive.id());
   }
   if (others.empty()) return;
-  remarks->push_back(absl::StrCat("not Jetty, so left out of the description and unchanged by 'apply': ",
-                                  absl::StrJoin(others, ", ")));
+  remarks->push_back(
+      absl::StrCat("these resources do not run Jetty, so the description omits them and 'apply' does not change them: ",
+                   absl::StrJoin(others, ", ")));
 }
 
 std::string OneLine(std::string text) {

@@ -34,13 +34,14 @@ void AddRemark(std::string remark, Plan* plan) {
 
 void RemarkOnLeftAlone(const v1::LocationFact& location, bool is_wanted_there, Plan* plan) {
   const std::string what =
-      absl::StrCat("constraint ", location.id(), " of ", location.resource(),
-                   location.has_rule() ? " has a rule" : " selects its resources by a pattern or a set");
-  AddRemark(is_wanted_there && KeepsOff(location)
-                ? absl::StrCat(what, " and keeps it off ", location.node(),
-                               ", where the description wants it to run; left unchanged")
-                : absl::StrCat(what, "; left unchanged (see 'pcs constraint location')"),
-            plan);
+      absl::StrCat("constraint ", location.id(), " for ", location.resource(),
+                   location.has_rule() ? " is rule-based" : " uses a resource pattern or resource set");
+  AddRemark(
+      is_wanted_there && KeepsOff(location)
+          ? absl::StrCat(what, " and bans the resource from ", location.node(),
+                         ", although the description includes that node. jettyfleet does not change such constraints")
+          : absl::StrCat(what, ", so jettyfleet does not change it (see 'pcs constraint location')"),
+      plan);
 }
 
 // Fills in an AvoidNode or an AllowNode, as `verb` says.
@@ -118,7 +119,7 @@ void PlanOne(const Wanted& wanted, const v1::PrimitiveFact& found, Plan* plan) {
   if (have.disabled()) {
     set->set_enable(true);
     words.push_back("enabled=true");
-    phrases.push_back("it is disabled, so Pacemaker never runs it");
+    phrases.push_back("the operation is disabled, so Pacemaker never runs it");
   }
   if (words.empty()) return;
   // pcs makes the operation anew from what it is told: what is to stay has to be said as well.
@@ -130,7 +131,8 @@ void PlanOne(const Wanted& wanted, const v1::PrimitiveFact& found, Plan* plan) {
   if (set->on_fail().empty()) set->set_on_fail(have.on_fail());
   set->set_resource(found.id());
   set->set_operation(wanted.operation);
-  step.what = absl::StrCat("set ", absl::StrJoin(words, " "), " of ", wanted.operation, " of ", found.id());
+  step.what =
+      absl::StrCat("set ", absl::StrJoin(words, " "), " for the ", wanted.operation, " operation of ", found.id());
   step.found = absl::StrJoin(phrases, ", ");
   plan->steps.push_back(std::move(step));
 }
@@ -158,7 +160,7 @@ void PlanPlacement(const std::string& clone, const ResourceSituation& situation,
       if (!is_wanted_there && plan->refused.empty()) {
         plan->refused = absl::StrCat("the description leaves out ", location.node(), ", but the constraint ",
                                      location.id(), " gives ", location.resource(), " a score of ", location.score(),
-                                     " there; change the description or the constraint");
+                                     " on that node; change the description or the constraint");
       }
       continue;
     }
@@ -168,13 +170,14 @@ void PlanPlacement(const std::string& clone, const ResourceSituation& situation,
     }
     v1::Action& action = plan->Add(absl::StrCat("remove the constraint ", location.id()),
                                    absl::StrCat(location.id(), " keeps ", location.resource(), " off ", location.node(),
-                                                ", where the description wants it to run"));
+                                                ", although the description includes that node"));
     action.mutable_remove_location()->set_id(location.id());
   }
   if (barred == situation.nodes && plan->refused.empty()) {
     plan->refused =
-        absl::StrCat(clone, " could not start on any node: constraints that jettyfleet does not change keep it off ",
-                     absl::StrJoin(barred, ", "), "; list the nodes where it may run under 'nodes' in the description");
+        absl::StrCat(clone, " would be unable to start on any node: it is banned from ", absl::StrJoin(barred, ", "),
+                     " by constraints that jettyfleet does not change. Set 'nodes' in the description to the nodes "
+                     "where the resource may run");
   }
   const bool is_opt_in = IsOptIn(situation.cib);
   for (const v1::ClusterNodeFact& node : situation.cluster.nodes()) {
@@ -206,7 +209,8 @@ void PlanOrphans(const v1::ResourceDescription& wanted, const v1::PrimitiveFact*
     const std::string resource = PrimitiveOf(instance.resource());
     // More instances than clone-max asks for are stopped by Pacemaker itself, and are no history to be forgotten.
     if ((found != nullptr && found->id() == resource) || !seen.insert(resource).second) continue;
-    AddCleanup(resource, "", absl::StrCat(resource, " is an orphan: its resource was deleted"), plan);
+    AddCleanup(resource, "", absl::StrCat(resource, " is an orphan: it was deleted from the cluster configuration"),
+               plan);
   }
 }
 
@@ -217,7 +221,7 @@ bool PlanOperations(const v1::ResourceDescription& wanted, const v1::PrimitiveFa
     for (const v1::OperationFact* const monitor : monitors) intervals.push_back(monitor->interval());
     plan->refused =
         absl::StrCat(found.id(), " has ", monitors.size(), " monitors (interval ", absl::StrJoin(intervals, ", "),
-                     "), but a description has only one; jettyfleet leaves them unchanged");
+                     "), but a description supports only one; jettyfleet leaves the monitors unchanged");
     return false;
   }
   PlanOne({"monitor", &wanted.monitor_interval(), wanted.has_monitor_timeout() ? &wanted.monitor_timeout() : nullptr,
@@ -244,11 +248,13 @@ std::string WhyNotOn(const std::string& node, const std::set<std::string>& names
   for (const v1::LocationFact& location : cib.locations()) {
     if (location.node() != node || !names.contains(location.resource())) continue;
     if (KeepsOff(location)) {
-      return absl::StrCat("the constraint ", location.id(), " keeps ", location.resource(), " off it");
+      return absl::StrCat("the constraint ", location.id(), " keeps ", location.resource(), " off that node");
     }
     is_allowed = true;
   }
-  return is_allowed ? "" : "no constraint allows it there (with symmetric-cluster=false, one is required)";
+  return is_allowed
+             ? ""
+             : "no constraint allows the resource on that node (symmetric-cluster=false requires such a constraint)";
 }
 
 std::vector<HoldingRule> HoldingRules(const v1::ResourceDescription& resource, const std::string& clone,
@@ -282,10 +288,10 @@ void PlanReleases(const std::vector<HoldingRule>& rules, const std::string& clon
     if (rule.is_described) continue;
     const std::string nodes = absl::StrJoin(rule.nodes, ", ");
     v1::Action& action = plan->Add(
-        absl::StrCat("remove the release rule ", rule.mark, ", so that ", nodes, " may serve the installed release"),
+        absl::StrCat("remove the location rule ", rule.mark, ", so that ", nodes, " may serve the installed release"),
         absl::StrCat(rule.mark, " keeps ", clone, " off ", nodes,
-                     " and allows no single release of what is described, so no rollout will update that "
-                     "node"));
+                     " until a required release is installed, but no rollout will install one: the rule does not "
+                     "identify a single release of any archive or configuration in the description"));
     action.mutable_remove_location()->set_id(rule.mark);
   }
 }

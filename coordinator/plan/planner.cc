@@ -55,10 +55,11 @@ void PlanUnits(const v1::ResourceDescription& resource, const std::set<std::stri
     for (const v1::UnitFact& fact : host.report.units()) {
       if (fact.unit() != absl::StrCat(resource.unit(), ".service")) continue;
       if (fact.unit_file_state() != "enabled" && fact.unit_file_state() != "enabled-runtime") continue;
-      v1::Action& action = plan->Add(absl::StrCat("disable ", resource.unit(), " at boot on ", node),
-                                     absl::StrCat(fact.unit(), " is ", fact.unit_file_state(),
-                                                  " there: systemd would start it at boot, without the cluster"),
-                                     node);
+      v1::Action& action =
+          plan->Add(absl::StrCat("disable ", resource.unit(), " at boot on ", node),
+                    absl::StrCat(fact.unit(), " is ", fact.unit_file_state(),
+                                 " on that node, so systemd would start it at boot, outside the cluster's control"),
+                    node);
       action.mutable_disable_unit()->set_unit(resource.unit());
     }
   }
@@ -72,7 +73,7 @@ void RemarkOnCluster(const std::string& name, const std::set<std::string>& allow
     if (!allowed.contains(node.name())) continue;
     if (node.standby()) {
       plan->remarks.push_back(absl::StrCat(
-          "node ", node.name(), " is in standby; no instance runs there until an operator ends it"));
+          "node ", node.name(), " is in standby; it runs no instance until an operator takes it out of standby"));
     }
     if (!node.online()) plan->remarks.push_back(absl::StrCat("node ", node.name(), " is offline"));
   }
@@ -80,10 +81,10 @@ void RemarkOnCluster(const std::string& name, const std::set<std::string>& allow
 
 void RemarkOnMissingFencing(const v1::FencingConsent& accepted, const v1::ClusterFact& cluster, Plan* plan) {
   if (cluster.stonith_enabled() || !HasFlag(cluster.quorum(), "2Node")) return;
-  plan->remarks.push_back(absl::StrCat(
-      "two nodes without fencing, accepted by ", accepted.by(), " (", accepted.reason(),
-      "): if the connection between them fails, each continues as if the other were down, also during drills and "
-      "rollouts"));
+  plan->remarks.push_back(absl::StrCat("two nodes without fencing, accepted by ", accepted.by(), " (",
+                                       accepted.reason(),
+                                       "): if the connection between the nodes fails, each node continues as if the "
+                                       "other were down, even during drills and rollouts"));
 }
 
 std::string TimeWord(const char* name, bool given, const google::protobuf::Duration& duration) {
@@ -175,9 +176,10 @@ std::string WhyNotInParallel(const v1::ClusterDescription& description, const Cl
         !IsBalanced(description, resource.name())) {
       continue;
     }
-    return absl::StrCat(resource.name(), " runs on ", *running.begin(), " alone, and clients would reach ", wanted,
-                        " instances of it; ask its developers whether it may run on several nodes at once, and declare "
-                        "that in the description, as parallel_safe");
+    return absl::StrCat(resource.name(), " runs on ", *running.begin(),
+                        " only, but with this description clients would reach ", wanted,
+                        " instances. Ask the developers whether the application can run on several nodes at once. If "
+                        "it can, set parallel_safe in the description");
   }
   return "";
 }
@@ -194,18 +196,18 @@ Plan PlanOfResource(const v1::ClusterDescription& description, const v1::Resourc
           UnitBehind(view, primitive.type()) != UnitBehind(view, resource.unit())) {
         continue;
       }
-      plan.refused = absl::StrCat("resource ", primitive.id(), " runs systemd:", primitive.type(),
-                                  ", which is an alias of ", resource.unit(), ".service; describe it as unit: ",
-                                  primitive.type());
+      plan.refused =
+          absl::StrCat("resource ", primitive.id(), " runs systemd:", primitive.type(), ", which is an alias of ",
+                       resource.unit(), ".service; in the description, use unit: ", primitive.type());
       return plan;
     }
   }
   const std::string holders = WhoHasItsPorts(resource, situation.nodes, view);
   if (FindResource(resource, report.cib()) == nullptr && !holders.empty()) {
-    plan.refused =
-        absl::StrCat("no resource runs systemd:", resource.unit(), ", and its ports are in use (", holders,
-                     "), so a second server could not start. Describe the systemd unit that already uses them; "
-                     "jettyfleet manages only systemd resources, not those of other agents such as ocf:");
+    plan.refused = absl::StrCat(
+        "no resource runs systemd:", resource.unit(), ", and the application's ports are in use (", holders,
+        "), so a second server could not start. In the description, set 'unit' to the systemd unit that already uses "
+        "these ports. jettyfleet manages only systemd resources, not other classes such as ocf");
     return plan;
   }
   PlanUnits(resource, situation.nodes, view, &plan);
@@ -226,8 +228,8 @@ Plan MakePlan(const v1::ClusterDescription& description, const ClusterView& view
   const auto names_only_members = [&](const std::string& key, const auto& nodes) {
     for (int i = 0; i < nodes.size(); ++i) {
       if (members.contains(nodes[i])) continue;
-      plan.refused =
-          absl::StrCat("the description names ", nodes[i], ", the cluster has ", absl::StrJoin(members, ", "));
+      plan.refused = absl::StrCat("the description names ", nodes[i], ", but the cluster's nodes are ",
+                                  absl::StrJoin(members, ", "));
       plan.refused_path = absl::StrCat(key, "[", i, "]");
       return false;
     }

@@ -163,16 +163,15 @@ std::string Surprise(const v1::Prediction& prediction, const Instances& before, 
         }
       }
       return absl::StrCat("Pacemaker was expected to run ", predicted.resource(), " on ", Nodes(want),
-                          ", but it runs on ", Nodes(have), why);
+                          ", but the resource runs on ", Nodes(have), why);
     }
   }
   for (const auto& [key, process] : before.processes) {
     if (touched.contains(key)) continue;
     const auto found = now.processes.find(key);
     if (found != now.processes.end() && found->second != process) {
-      return absl::StrCat(key.first, " on ", key.second,
-                          " was not expected to stop, but it was restarted (process ", process, " is now ",
-                          found->second, ")");
+      return absl::StrCat(key.first, " on ", key.second, " was not expected to stop, but it was restarted (process ",
+                          process, " was replaced by process ", found->second, ")");
     }
   }
   return "";

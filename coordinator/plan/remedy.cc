@@ -39,10 +39,10 @@ std::string StepInWords(const Step& step) {
     case Step::KIND_MAKE_ORDER_OPTIONAL:
       return absl::StrCat("making order ", target, " optional");
     case Step::KIND_END_STANDBY:
-      return absl::StrCat("ending the standby of ", target);
+      return absl::StrCat("ending standby mode for ", target);
     case Step::KIND_END_RESOURCE_MAINTENANCE:
     case Step::KIND_END_NODE_MAINTENANCE:
-      return absl::StrCat("ending the maintenance of ", target);
+      return absl::StrCat("ending maintenance mode for ", target);
     case Step::KIND_START_NODE:
       return absl::StrCat("starting the cluster on ", target);
     case Step::KIND_END_MAINTENANCE_MODE:
@@ -124,11 +124,11 @@ std::string WhyTrialIsBlind(const RemedySteps& steps, const ClusterView& view, c
 // Returns the end of a sentence that begins with the steps, or nothing if the steps are harmless.
 std::string WhyNotHarmless(const RemedySteps& steps, const v1::RemedyTrial& trial, const ClusterView& view) {
   const HostView* const dc = DcView(view);
-  if (dc == nullptr) return "cannot be predicted without a DC that has quorum";
+  if (dc == nullptr) return "has effects that cannot be predicted without a DC that has quorum";
   const std::string disturbance = Disturbance(trial, dc->report.cluster());
   if (!disturbance.empty()) return absl::StrCat("would ", disturbance);
   const std::string blind = WhyTrialIsBlind(steps, view, dc->report.cluster());
-  return blind.empty() ? "" : absl::StrCat("cannot be predicted while ", blind);
+  return blind.empty() ? "" : absl::StrCat("has effects that cannot be predicted while ", blind);
 }
 
 }  // namespace
@@ -194,7 +194,7 @@ v1::RemedyTrial ReadTrial(const v1::Remedy& remedy, const v1::ActionResult& answ
   if (answer.outcome() != v1::ActionResult::OUTCOME_DONE) {
     trial.set_error(answer.message().empty() ? "the DC's agent did not answer" : answer.message());
   } else if (!answer.has_trial()) {
-    trial.set_error("the DC's agent is too old to simulate it; update it");
+    trial.set_error("the DC's agent is too old to simulate the change; update the agent");
   } else {
     trial = answer.trial();
   }

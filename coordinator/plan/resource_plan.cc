@@ -50,7 +50,7 @@ v1::PrimitiveFact AddCreate(const v1::ResourceDescription& wanted, const Resourc
   if (!situation.active_outside.empty()) {
     // A primitive found active on several nodes is stopped on all of them; unmanaged it is only looked at.
     absl::StrAppend(&step.what, ", unmanaged");
-    absl::StrAppend(&step.found, ", and it is active on ", absl::StrJoin(situation.active_outside, ", "));
+    absl::StrAppend(&step.found, ", but the unit is already active on ", absl::StrJoin(situation.active_outside, ", "));
     AddMeta(create->mutable_meta(), "is-managed", "false");
   } else if (situation.nodes.size() < static_cast<std::size_t>(situation.cluster.nodes_size())) {
     absl::StrAppend(&step.what, ", stopped");
@@ -183,10 +183,10 @@ void PlanSwitches(const v1::PrimitiveFact& found, const v1::CibFact& cib, Plan* 
     return is_set ? std::string() : DefaultFor(found, cib, name);
   };
   if (by_default("target-role") == "Stopped") {
-    AddSetMeta(target, "the resource defaults disable it", {{"target-role", "Started"}}, plan);
+    AddSetMeta(target, "target-role is Stopped in the resource defaults", {{"target-role", "Started"}}, plan);
   }
   if (const std::string managed = by_default("is-managed"); !managed.empty() && !IsTrue(managed)) {
-    AddSetMeta(target, "the resource defaults make it unmanaged", {{"is-managed", "true"}}, plan);
+    AddSetMeta(target, "is-managed is false in the resource defaults", {{"is-managed", "true"}}, plan);
   }
 }
 
@@ -233,16 +233,17 @@ void PlanResource(const v1::ResourceDescription& wanted, const ResourceSituation
       matching.push_back(primitive.id());
     } else if (primitive.id() == wanted.name()) {
       // Whether it runs Jetty as well is unknown: under another name a second one might be made beside it.
-      plan->refused = absl::StrCat("the cluster has a resource ", wanted.name(), " that is ",
-                                   primitive.resource_class(), ":", primitive.type(), ", not systemd:", wanted.unit(),
-                                   "; check the unit in the description; jettyfleet leaves that resource unchanged");
+      plan->refused =
+          absl::StrCat("the cluster has a resource ", wanted.name(), " that is ", primitive.resource_class(), ":",
+                       primitive.type(), ", not systemd:", wanted.unit(),
+                       ". Check 'unit' in the description. jettyfleet leaves the existing resource unchanged");
       return;
     }
   }
   if (matching.size() > 1) {
-    plan->refused =
-        absl::StrCat(matching.size(), " resources run systemd:", wanted.unit(), " (", absl::StrJoin(matching, ", "),
-                     "); jettyfleet changes none of them, because stopping the unit for one stops it for all");
+    plan->refused = absl::StrCat(
+        matching.size(), " resources run systemd:", wanted.unit(), " (", absl::StrJoin(matching, ", "),
+        "); jettyfleet changes none of them, because stopping one resource would stop the unit that they all share");
     return;
   }
   const v1::PrimitiveFact* const found = FindResource(wanted, situation.cib);
@@ -255,9 +256,9 @@ void PlanResource(const v1::ResourceDescription& wanted, const ResourceSituation
     return PlanSwitches(created, situation.cib, plan);
   }
   if (!found->group().empty() && found->clone().empty()) {
-    plan->refused =
-        absl::StrCat("resource ", found->id(), " is in the group ", found->group(),
-                     ", which runs on one node at a time; jettyfleet manages only clones, and leaves it unchanged");
+    plan->refused = absl::StrCat(
+        "resource ", found->id(), " is in the group ", found->group(),
+        ", which runs on one node at a time; jettyfleet manages only clones, so it leaves this resource unchanged");
     return;
   }
   PlanMisplaced(*found, plan);

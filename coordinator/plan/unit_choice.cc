@@ -98,7 +98,8 @@ absl::Status ChooseUnits(const ClusterView& view, v1::ClusterDescription* descri
     if (everywhere.size() != 1) {
       return absl::FailedPreconditionError(absl::StrCat(
           "resource ", resource.name(), ": 'unit: auto' needs exactly one Jetty unit that every node has, and there ",
-          everywhere.empty() ? "is none: " : "is more than one: ", WhatNodesHave(units), "; set 'unit' to its name"));
+          everywhere.empty() ? "is none: " : "is more than one: ", WhatNodesHave(units),
+          "; set 'unit' to the name of the application's unit"));
     }
     resource.set_unit(*everywhere.begin());
   }
@@ -115,9 +116,9 @@ absl::Status CheckBalancers(const v1::ClusterDescription& description, const v1:
     if (is_node && (host == balancers.end() || !host->second.connected)) {
       return absl::FailedPreconditionError(
           absl::StrCat(who,
-                       ": the agent of that node is not connected, or knows of no load balancer there; create the "
-                       "host's file with jettyfleet pki hosts --nodes ",
-                       described.host(), " --lb ", described.host(), ", and join again"));
+                       ": the agent on that node is not connected, or is not configured for a load balancer. Create a "
+                       "new host file with 'jettyfleet pki hosts --nodes ",
+                       described.host(), " --lb ", described.host(), "', then join the host again"));
     }
     if (host == balancers.end() || !host->second.connected) {
       return absl::FailedPreconditionError(
@@ -130,7 +131,9 @@ absl::Status CheckBalancers(const v1::ClusterDescription& description, const v1:
       if (fact != nullptr && fact->error().empty()) continue;
       return absl::FailedPreconditionError(absl::StrCat(
           who, ", server of ", node, ": ",
-          fact == nullptr ? absl::StrCat(described.backend(), "/", server, " has not been observed") : fact->error()));
+          fact == nullptr
+              ? absl::StrCat(described.backend(), "/", server, " has not been reported by the load balancer's agent")
+              : fact->error()));
     }
   }
   return absl::OkStatus();

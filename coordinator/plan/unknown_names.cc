@@ -60,7 +60,7 @@ void CheckTaskOfSchedule(const v1::ScheduleDescription& schedule, int index, con
   if (!silent.empty()) {
     plan->remarks.push_back(absl::StrCat("could not check that task ", task, " is installed on ",
                                          absl::StrJoin(silent, ", "),
-                                         "; the agent there is not connected, or needs an update"));
+                                         "; the agent is not connected or needs an update"));
   }
   if (lacking.empty()) return;
   const std::string problem =
@@ -70,10 +70,10 @@ void CheckTaskOfSchedule(const v1::ScheduleDescription& schedule, int index, con
     return stored.task().name() == task;
   });
   if (is_stored || installed.contains(task)) {
-    plan->remarks.push_back(absl::StrCat(problem, "; install it there"));
+    plan->remarks.push_back(absl::StrCat(problem, "; install the task"));
     return;
   }
-  plan->refused = absl::StrCat(problem, "; install it there",
+  plan->refused = absl::StrCat(problem, "; install the task",
                                installed.empty() ? "" : ", or use an installed task: ", absl::StrJoin(installed, ", "));
   plan->refused_path = absl::StrCat("schedules[", index, "].task");
 }

@@ -56,7 +56,7 @@ std::string WhatToDo(const ClusterView& view, const v1::ClusterFact& fact, const
     }
   }
   return absl::StrCat("'jettyfleet check ", view.cluster,
-                      " --only cluster.failures' says whether a cleanup is harmless");
+                      " --only cluster.failures' shows whether the failure can be cleaned up safely");
 }
 
 v1::VerifyFinding JudgeQuorum(const ClusterView& view, absl::Time since) {
@@ -97,10 +97,10 @@ void JudgeNodes(const ClusterView& view, const v1::ClusterFact* cluster, std::ve
     }
     for (const v1::FailureFact& failure : cluster->failures()) {
       if (IsOthersProbe(view, *cluster, failure)) {
-        findings->push_back(Finding(
-            absl::StrCat("probe of ", failure.resource()), v1::ANSWER_YES,
-            absl::StrCat("failed on ", failure.node(), " (", failure.status(),
-                         "), so Pacemaker does not run it there; it contains no resource from the description")));
+        findings->push_back(Finding(absl::StrCat("probe of ", failure.resource()), v1::ANSWER_YES,
+                                    absl::StrCat("failed on ", failure.node(), " (", failure.status(),
+                                                 "), so Pacemaker does not run the resource on that node; the resource "
+                                                 "is not part of any application in the description")));
         continue;
       }
       findings->push_back(Finding(absl::StrCat("failure of ", failure.resource()), v1::ANSWER_NO,
@@ -150,13 +150,13 @@ void JudgeBalancers(const ClusterView& view, absl::Time since, std::vector<v1::V
     if (host == nullptr && NeedsNoReport(view, described)) continue;
     if (host == nullptr) {
       findings->push_back(Finding(absl::StrCat("load balancer ", described.host()), v1::ANSWER_UNSPECIFIED,
-                                  absl::StrCat("its agent is not connected; start jettyfleet-agent there",
+                                  absl::StrCat("its agent is not connected; start jettyfleet-agent on that host",
                                                AdviseToTakeOut(view, described.host()))));
       continue;
     }
     if (RunsElsewhere(view, described, *host)) {
       findings->push_back(Finding(absl::StrCat("load balancer ", described.host()), v1::ANSWER_YES,
-                                  "it is stopped here, and the cluster runs it on another node"));
+                                  "stopped on this host; the cluster runs the load balancer on another node"));
       continue;
     }
     const v1::ResourceDescription* const resource = FindResource(view, described.resource());
@@ -177,7 +177,8 @@ void JudgeBalancers(const ClusterView& view, absl::Time since, std::vector<v1::V
       if (is_out && fits.answer == v1::ANSWER_NO && ref.Lease(kServerLease) == nullptr) {
         std::string advice = ref.kind().AdviseOnSwitchingOn(described);
         if (advice.empty()) {
-          advice = absl::StrCat("'jettyfleet route apply ", view.cluster, " --take-over --why TEXT' sets it to ready");
+          advice = absl::StrCat("'jettyfleet route apply ", view.cluster,
+                                " --take-over --why TEXT' sets the server to ready");
         }
         absl::StrAppend(&fits.detail, ", set outside jettyfleet; if that is unintended, ", advice);
       }
@@ -232,8 +233,9 @@ std::vector<v1::VerifyFinding> JudgeCluster(const ClusterView& view, absl::Time 
                                             absl::StrJoin(running, ", "))));
     for (const std::string& node : running) {
       if (IsBalanced(view.description, resource.name()) && ServersFor(view, resource.name(), node).empty()) {
-        findings.push_back(Finding(absl::StrCat(resource.name(), " on ", node), v1::ANSWER_NO,
-                                   "it runs there, but no described load balancer has a server for this node"));
+        findings.push_back(
+            Finding(absl::StrCat(resource.name(), " on ", node), v1::ANSWER_NO,
+                    "the instance is running, but no load balancer in the description has a server for this node"));
       }
       const auto host = view.nodes.find(node);
       if (host == view.nodes.end()) continue;

@@ -34,8 +34,8 @@ bool SpreadsOneClient(const std::string& balance) {
 std::string WhyNoWord(const ReachQuestion& question, const ReachAnswer& answer) {
   if (answer.limited > 0) {
     return absl::StrCat(answer.limited, " of ", answer.requests,
-                        " requests were answered 429 (too many requests), because the load balancer limits the "
-                        "coordinator's address; exempt that address");
+                        " requests got HTTP 429 (too many requests), because the load balancer rate-limits the "
+                        "coordinator's address; exempt that address from the limit");
   }
   if (answer.untrusted > 0) {
     return absl::StrCat("the certificate of ", answer.url, " is not trusted (", answer.first_failure,
@@ -131,7 +131,7 @@ v1::VerifyFinding JudgeReach(const ReachQuestion& question, const ReachAnswer& a
                                 " responses did not identify their node; set traffic.node_pattern in the description"));
   }
   return Finding(subject, v1::ANSWER_NO,
-                 absl::StrCat("never answered by ", absl::StrJoin(silent, ", "), " in ", answer.requests, " requests",
+                 absl::StrCat("no response from ", absl::StrJoin(silent, ", "), " in ", answer.requests, " requests",
                               counts.empty() ? "" : "; answered: ", counts));
 }
 
@@ -144,7 +144,8 @@ v1::VerifyFinding JudgeReach(ReachQuestion question, ReachAnswer answer,
   answer.by_node = counted;
   std::erase_if(answer.by_node, [](const auto& entry) { return entry.second == 0; });
   v1::VerifyFinding finding = JudgeReach(question, answer);
-  absl::StrAppend(finding.mutable_detail(), "; counted by the load balancer, including other clients");
+  absl::StrAppend(finding.mutable_detail(),
+                  "; these counts come from the load balancer and include requests from other clients");
   return finding;
 }
 

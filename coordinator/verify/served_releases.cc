@@ -48,9 +48,10 @@ void JudgeServedReleases(const ClusterView& view, std::vector<v1::VerifyFinding>
     // During an operation, a node's page and its mark may have been read on either side of a switch.
     const std::string versions = FindLock(*dc) == nullptr ? UnexplainedVersions(view, *dc, resource) : "";
     if (!versions.empty()) {
-      findings->push_back(Finding(subject, v1::ANSWER_NO,
-                                  absl::StrCat("the nodes serve ", versions,
-                                               ", and no rollout explains that; roll the right release out again")));
+      findings->push_back(
+          Finding(subject, v1::ANSWER_NO,
+                  absl::StrCat("the nodes serve ", versions,
+                               ", but no rollout accounts for the difference; roll out the correct release again")));
     }
     for (const std::string& node : view.reinstalled) {
       if (!HoldsInstance(dc->report.cluster(), resource, node) || MarksOfNode(*dc, resource, node).empty()) continue;

@@ -145,7 +145,7 @@ TEST_F(AdviceTest, ACommandThatLeavesTheFindingIsNotPrinted) {
   cluster_.dc().mutable_nodes(1)->set_standby(true);
   AddTrial({MakeStep(RemedyStep::KIND_END_STANDBY, "node-02")}, cluster_);
   EXPECT_THAT(Find("cluster.nodes").commands(), IsEmpty());
-  EXPECT_THAT(Find("cluster.nodes").remedy(), HasSubstr("ending the standby of node-02 would not help"));
+  EXPECT_THAT(Find("cluster.nodes").remedy(), HasSubstr("ending standby mode for node-02 would not help"));
 }
 
 TEST_F(AdviceTest, AnOlderAgentOrAFailedTrialGivesNoCommand) {
@@ -213,7 +213,8 @@ TEST_F(AdviceTest, AConstraintThatHoldsAnInstanceBackIsNamedAndKept) {
   StopJettyOnTheLastNode();
   OrderAfterDatabase("start");
   AddTrial({MakeStep(RemedyStep::KIND_DELETE_CONSTRAINT, "db-first")});
-  EXPECT_THAT(Find("resource.instances").remedy(), HasSubstr("would start an instance without constraint db-first"));
+  EXPECT_THAT(Find("resource.instances").remedy(),
+              HasSubstr("is prevented from starting an instance by constraint db-first"));
   EXPECT_THAT(Find("resource.instances").remedy(), Not(HasSubstr("unknown")));
   EXPECT_THAT(Find("resource.instances").commands(), IsEmpty());
 }

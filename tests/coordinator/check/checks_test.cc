@@ -128,8 +128,8 @@ std::vector<Row> ClusterRows() {
          fact->set_dc(kTwo);
          fact->set_dc_with_quorum(kNo);
        }, {kTwo}},
-      {"cluster.one-dc", kUnknown, "no DC with quorum", NoDc},
-      {"cluster.one-dc", kUnknown, "did not report it",
+      {"cluster.one-dc", kUnknown, "no node reports a DC that has quorum", NoDc},
+      {"cluster.one-dc", kUnknown, "no current data from the agent",
        [](HealthyCluster& c) { c.node(kTwo).fresh.cluster = absl::InfinitePast(); }, {kTwo}},
       {"cluster.agents", kNo, "no agent", [](HealthyCluster& c) { c.node(kTwo).connected = false; }, {kTwo}},
       {"cluster.certificates", kNo, "1 certificate",
@@ -150,7 +150,7 @@ std::vector<Row> ClusterRows() {
          c.dc().mutable_nodes(1)->set_online(false);
          c.dc().mutable_nodes(1)->set_unclean(true);
        }, {kTwo}},
-      {"cluster.nodes", kUnknown, "did not report it", NoDc},
+      {"cluster.nodes", kUnknown, "no current data from the DC", NoDc},
       {"cluster.maintenance", kNo, "manages nothing", [](HealthyCluster& c) { c.dc().set_maintenance_mode(true); }},
       {"cluster.quorum-margin", kNo, "quorum is lost if one more node fails",
        [](HealthyCluster& c) { c.dc().mutable_quorum()->set_total_votes(2); }},
@@ -176,7 +176,7 @@ std::vector<Row> ClusterRows() {
          c.hosts.at(kTwo).clock_least = absl::Milliseconds(-2500);
          c.hosts.at(kTwo).clock_most = absl::Milliseconds(-2001);
        }, {kTwo}},
-      {"cluster.clocks", kUnknown, "took too long", [](HealthyCluster& c) {
+      {"cluster.clocks", kUnknown, "answered too slowly", [](HealthyCluster& c) {
          c.hosts.at(kTwo).clock_least = absl::Seconds(-3);
          c.hosts.at(kTwo).clock_most = absl::Seconds(3);
        }, {kTwo}},
@@ -237,7 +237,7 @@ std::vector<Row> UnitAndResourceRows() {
          interval->set_name("cluster-recheck-interval");
          interval->set_value("0");
        }},
-      {"cluster.recheck-interval", kUnknown, "did not report it", NoDc},
+      {"cluster.recheck-interval", kUnknown, "no current data from the DC", NoDc},
       {"unit.found", kNo, "LoadState=not-found", [](HealthyCluster& c) { c.Setting(kTwo, "LoadState", "not-found"); }, {kTwo}},
       {"unit.found", kUnknown, "gone", NotInspected, {kTwo}},
       {"unit.masked", kNo, "LoadState=masked", [](HealthyCluster& c) { c.Setting(kTwo, "LoadState", "masked"); }, {kTwo}},
@@ -269,7 +269,7 @@ std::vector<Row> UnitAndResourceRows() {
       {"unit.stop-timeout", kUnknown, "unknown", [](HealthyCluster& c) { c.cib().clear_primitives(); }},
       {"resource.exists", kNo, "no resource runs systemd:jetty9", [](HealthyCluster& c) { c.cib().clear_primitives(); }},
       {"resource.exists", kNo, "more than one", [](HealthyCluster& c) { *c.cib().add_primitives() = c.primitive(); }},
-      {"resource.exists", kUnknown, "did not report it", NoDc},
+      {"resource.exists", kUnknown, "no current data from the DC", NoDc},
       {"resource.monitor", kNo, "every 30s", [](HealthyCluster& c) { c.primitive().mutable_operations(0)->set_interval("30s"); }},
       {"resource.monitor", kYes, "10000ms",
        [](HealthyCluster& c) { c.primitive().mutable_operations(0)->set_interval("10000ms"); }},
@@ -287,8 +287,9 @@ std::vector<Row> UnitAndResourceRows() {
       {"resource.instances", kNo, "2 of 3", [](HealthyCluster& c) { c.dc().mutable_instances(2)->set_role("Stopped"); }, {kTwo}},
       {"resource.instances", kNo, "too many on node-01",
        [](HealthyCluster& c) { c.dc().mutable_instances(2)->set_nodes(0, "node-01"); }, {"node-01"}},
-      {"resource.releases", kNo, "belongs to no archive", [](HealthyCluster& c) { HoldOff(c, kTwo); }, {kTwo}},
-      {"resource.releases", kNo, "release is unknown or not allowed to serve", [](HealthyCluster& c) {
+      {"resource.releases", kNo, "does not match any archive", [](HealthyCluster& c) { HoldOff(c, kTwo); }, {kTwo}},
+      {"resource.releases", kNo, "release is unknown or is not one that this location rule allows",
+       [](HealthyCluster& c) {
          HoldOff(c, kTwo);
          c.described().mutable_identity()->add_archives("/srv/app.war");
        }, {kTwo}},
@@ -375,13 +376,14 @@ std::vector<Row> PortRows() {
       {"ports.loopback", kNo, "127.0.0.1", [](HealthyCluster& c) { ListenInside(c, "127.0.0.1"); }, {kTwo}},
       {"ports.loopback", kNo, "127.0.0.1", [](HealthyCluster& c) { ListenInside(c, "::ffff:127.0.0.1"); }, {kTwo}},
       {"ports.loopback", kNo, "::1", [](HealthyCluster& c) { ListenInside(c, "::1"); }, {kTwo}},
-      {"ports.loopback", kYes, "listens on 127.0.0.1, and lb-01 can still reach it",
+      {"ports.loopback", kYes, "listens on 127.0.0.1, and lb-01 can reach the instance anyway",
        [](HealthyCluster& c) { Listen(c, kTwo, "127.0.0.1"); }},
-      {"ports.own-address", kNo, "192.0.2.9, as node-01 and node-02 do", [](HealthyCluster& c) {
+      {"ports.own-address", kNo, "192.0.2.9, an address shared by node-01 and node-02", [](HealthyCluster& c) {
          Listen(c, "node-01", "192.0.2.9");
          Listen(c, kTwo, "::ffff:192.0.2.9");
        }, {"node-01", kTwo}},
-      {"ports.own-address", kNo, "which is node-03's", [](HealthyCluster& c) { Listen(c, kTwo, "192.0.2.3"); }, {kTwo}},
+      {"ports.own-address", kNo, "which belongs to node-03",
+       [](HealthyCluster& c) { Listen(c, kTwo, "192.0.2.3"); }, {kTwo}},
       {"ports.own-address", kYes, "", [](HealthyCluster& c) { Listen(c, kTwo, "192.0.2.2"); }},
       {"ports.same-everywhere", kNo, "different", [](HealthyCluster& c) { Listen(c, kTwo, "192.0.2.2"); }},
       {"http.answers", kNo, "HTTP 503", [](HealthyCluster& c) {
@@ -391,7 +393,8 @@ std::vector<Row> PortRows() {
       {"http.certificate", kNo, "expired at ", [](HealthyCluster& c) {
          c.node(kTwo).report.mutable_http(0)->mutable_certificate_ends_at()->set_seconds(1000000000);
        }, {kTwo}},
-      {"http.answers", kUnknown, "has not sent a health request", [](HealthyCluster& c) { c.node(kTwo).fresh.http = absl::InfinitePast(); }, {kTwo}},
+      {"http.answers", kUnknown, "no current health check result",
+       [](HealthyCluster& c) { c.node(kTwo).fresh.http = absl::InfinitePast(); }, {kTwo}},
   };
 }
 
@@ -415,16 +418,19 @@ std::vector<Row> PathRows() {
          c.path(kTwo).set_fs_type("nfs4");
          c.described().mutable_paths()->add_shared("/srv/data");
        }},
-      {"paths.proven", kNo, "contains the marker of node-01", [](HealthyCluster& c) { See(c, kTwo, 0, kYes); }, {kTwo}},
-      {"paths.proven", kNo, "contains the marker of node-03", [](HealthyCluster& c) { See(c, kTwo, 1, kYes); }, {kTwo}},
+      {"paths.proven", kNo, "contains a marker file created by node-01",
+       [](HealthyCluster& c) { See(c, kTwo, 0, kYes); }, {kTwo}},
+      {"paths.proven", kNo, "contains a marker file created by node-03",
+       [](HealthyCluster& c) { See(c, kTwo, 1, kYes); }, {kTwo}},
       {"paths.proven", kYes, "", [](HealthyCluster& c) {
          See(c, kTwo, 0, kYes);
          c.described().mutable_paths()->add_shared("/srv");
        }},
       {"paths.proven", kUnknown, "stale", [](HealthyCluster& c) { See(c, kTwo, 0, kUnknown, "stale handle"); }, {kTwo}},
-      {"paths.proven", kUnknown, "no marker could be created", [](HealthyCluster& c) { c.path(kTwo).set_marked(false); }, {kTwo}},
+      {"paths.proven", kUnknown, "could not create the marker file",
+       [](HealthyCluster& c) { c.path(kTwo).set_marked(false); }, {kTwo}},
       {"paths.proven", kUnknown, "gone", [](HealthyCluster& c) { c.hosts.at(kTwo).sightings = absl::UnavailableError("gone"); }, {kTwo}},
-      {"paths.shared", kNo, "contains the markers of 0 of the 2",
+      {"paths.shared", kNo, "contains marker files from 0 of the 2",
        [](HealthyCluster& c) { c.described().mutable_paths()->add_shared("/srv/data"); }},
       {"paths.shared", kYes, "", [](HealthyCluster& c) {
          c.described().mutable_paths()->add_shared("/srv/data");
@@ -432,7 +438,7 @@ std::vector<Row> PathRows() {
            for (int i : {0, 1}) See(c, node, i, kYes);
          }
        }},
-      {"paths.own-disk", kNo, "which node-02 has", [](HealthyCluster& c) {
+      {"paths.own-disk", kNo, "which node-02 also uses", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_uuid("uuid-node-01");
          c.path(kTwo).set_disk_serial("disk-node-01");
        }, {"node-01", kTwo}},
@@ -517,7 +523,7 @@ std::vector<Row> IdentityRows() {
       {"identity.packages", kUnknown, "gone", NotInspected, {kTwo}},
       {"identity.kernel", kNo, "different", [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->set_kernel("6.2"); }},
       {"identity.parallel-safe", kNo, "does not declare", [](HealthyCluster& c) { c.described().clear_parallel_safe(); }},
-      {"identity.parallel-safe", kNo, "archives are newer", [](HealthyCluster& c) {
+      {"identity.parallel-safe", kNo, "archives have changed since", [](HealthyCluster& c) {
          c.inspected(kTwo).mutable_archives(0)->mutable_newest()->set_seconds(1'789'000'000); }},
       {"identity.parallel-safe", kUnknown, "gone", NotInspected},
   };
@@ -550,7 +556,7 @@ std::vector<Row> SessionRows() {
       {"sessions.login-loop", kNo, "logins are lost", [](HealthyCluster& c) { c.described().clear_sessions(); }},
       {"sessions.login-loop", kYes, "", [](HealthyCluster& c) { Describe(c, S::AFFINITY_WORKER_NAME, S::STORE_MEMORY); }},
       {"sessions.login-loop", kYes, "Jetty keeps no sessions", [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION); }},
-      {"sessions.stale-copies", kNo, "cached copies", [](HealthyCluster& c) {
+      {"sessions.stale-copies", kNo, "locally cached sessions", [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_NONE, S::STORE_JDBC);
          c.Store("jdbc", "default");
        }},
@@ -590,7 +596,7 @@ std::vector<Row> SessionRows() {
          c.traffic[0].sessions[1].lost = 1;
          Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION);
        }},
-      {"sessions.affinity", kUnknown, "no traffic.url", [](HealthyCluster& c) { c.traffic.clear(); }},
+      {"sessions.affinity", kUnknown, "no top-level traffic.url", [](HealthyCluster& c) { c.traffic.clear(); }},
       {"sessions.affinity", kUnknown, "1 failed", [](HealthyCluster& c) { c.traffic[0].sessions[1].failures = 1; }},
   };
 }
@@ -599,7 +605,7 @@ std::vector<Row> RoutingRows() {
   return {
       {"routing.described", kNo, "no load balancer",
        [](HealthyCluster& c) { c.view.description.clear_load_balancers(); }},
-      {"routing.servers", kNo, "belongs to no node in the description",
+      {"routing.servers", kNo, "is not assigned to any node in the description",
        [](HealthyCluster& c) {
          *c.balancer().report.add_lb_servers() = c.server(0);
          c.server(3).set_server("stranger");
@@ -618,10 +624,11 @@ std::vector<Row> RoutingRows() {
          c.server(3).set_address("192.0.2.99");
          c.server(3).set_backup(true);
        }},
-      {"routing.servers", kUnknown, "did not report it", [](HealthyCluster& c) { c.balancer().connected = false; }},
+      {"routing.servers", kUnknown, "no current data from the agent",
+       [](HealthyCluster& c) { c.balancer().connected = false; }},
       {"routing.addresses", kNo, "is node-03's address",
        [](HealthyCluster& c) { c.server(1).set_address("192.0.2.3"); }},
-      {"routing.addresses", kNo, "s2 (192.0.2.3:8080) points to the same target as s3 does",
+      {"routing.addresses", kNo, "s2 (192.0.2.3:8080) points to the same target as s3",
        [](HealthyCluster& c) {
          c.view.description.clear_addresses();
          c.server(1).set_address("192.0.2.3");
@@ -644,14 +651,15 @@ std::vector<Row> RoutingRows() {
        [](HealthyCluster& c) { c.server(1).set_status("no check"); }},
       {"routing.uploads", kNo, "s2 has tcp-ut 2500ms",
        [](HealthyCluster& c) { *c.server(1).mutable_user_timeout() = ToProto(absl::Milliseconds(2500)); }},
-      {"routing.uploads", kYes, "no tcp-ut is shorter",
+      {"routing.uploads", kYes, "no server has a 'tcp-ut' that is shorter",
        [](HealthyCluster& c) { *c.server(1).mutable_user_timeout() = ToProto(absl::Seconds(30)); }},
       {"routing.uploads", kUnknown, "unknown tcp-ut", [](HealthyCluster& c) { c.server(1).clear_user_timeout(); }},
-      {"routing.saved-states", kNo, "HAProxy reads /etc/haproxy/conf.d, which its unit's ExecReload does not validate",
+      {"routing.saved-states", kNo,
+       "HAProxy reads /etc/haproxy/conf.d, which the ExecReload command of haproxy.service does not validate",
        [](HealthyCluster& c) { c.balancers["lb-01"]->add_unchecked_at_reload("/etc/haproxy/conf.d"); }},
-      {"routing.reach", kNo, "never answered by node-02",
+      {"routing.reach", kNo, "no response from node-02",
        [](HealthyCluster& c) { c.traffic[0].reach.by_node.erase(kTwo); }},
-      {"routing.reach", kUnknown, "no traffic.url", [](HealthyCluster& c) { c.traffic.clear(); }},
+      {"routing.reach", kUnknown, "no top-level traffic.url", [](HealthyCluster& c) { c.traffic.clear(); }},
       {"routing.saved-states", kNo, "saves the full server state",
        [](HealthyCluster& c) {
          v1::TextFact* const program = c.balancers["lb-01"]->add_programs();
@@ -670,7 +678,7 @@ std::vector<Row> RoutingRows() {
          c.view.description.add_checks()->set_id("no.such");
          c.view.description.mutable_checks(0)->set_until("2099-01-01");
        }},
-      {"description.drilled", kNo, "evict: no passed drill is known",
+      {"description.drilled", kNo, "evict: no successful drill on record",
        [](HealthyCluster& c) {
          c.view.description.mutable_drilled_every()->set_seconds(35 * 86400);
          c.view.description.add_schedules()->add_scenarios(v1::SCENARIO_EVICT);
@@ -680,7 +688,7 @@ std::vector<Row> RoutingRows() {
          c.view.description.mutable_drilled_every()->set_seconds(35 * 86400);
          c.view.passed_drills.emplace_back().mutable_at()->set_seconds(1000000000);
        }},
-      {"description.drilled", kNo, "drill of shop: no passed drill is known",
+      {"description.drilled", kNo, "drill of shop: no successful drill on record",
        [](HealthyCluster& c) {
          c.view.description.mutable_drilled_every()->set_seconds(35 * 86400);
          c.view.description.add_resources()->set_name("shop");
@@ -756,10 +764,11 @@ TEST(Checks, AReleaseAndSessionsNeedDirectoriesOfTheirOwn) {
   const std::vector<std::string> release = {"/srv/webapps/app.war", "/srv/conf"};
   constexpr auto kFound = v1::PathFact::SOURCE_JETTY_BASE;
   EXPECT_EQ(shared("/srv/webapps", release, kFound),
-            "/srv/webapps is one directory for node-02, node-01; give each node its own directory: a release deployed "
-            "to one node would reach all of them");
-  EXPECT_THAT(shared("/srv/conf", release, kFound, "/srv/conf"), HasSubstr("would reach all of them"));
-  EXPECT_THAT(shared("/srv/work", release, kFound), HasSubstr("the release that one node unpacks there"));
+            "/srv/webapps is shared by node-02, node-01; give each node its own directory: a release deployed "
+            "to one node would be deployed to all nodes at once");
+  EXPECT_THAT(shared("/srv/conf", release, kFound, "/srv/conf"), HasSubstr("would be deployed to all nodes at once"));
+  EXPECT_THAT(shared("/srv/work", release, kFound),
+              HasSubstr("the release that one node unpacks in the shared directory"));
   EXPECT_EQ(shared("/srv/work", {}, kFound), "") << "nothing new is unpacked";
   EXPECT_EQ(shared("/srv/logs", release, kFound), "") << "check tells of it";
   EXPECT_THAT(shared("/srv/sessions", {}, v1::PathFact::SOURCE_SESSION_STORE, "/srv/sessions"), HasSubstr("503"));

@@ -35,7 +35,7 @@ TEST_F(BalancerChoiceTest, AServerThatIsNotThereIsNamedWithWhatThereIs) {
   balancers_["lb-01"].report.mutable_lb_servers(0)->set_error("HAProxy has no server app/one; app has: two");
   EXPECT_EQ(Why(), "load balancer lb-01, server of node-01: HAProxy has no server app/one; app has: two");
   balancers_["lb-01"].report.clear_lb_servers();
-  EXPECT_THAT(Why(), HasSubstr("app/one has not been observed"));
+  EXPECT_THAT(Why(), HasSubstr("app/one has not been reported by the load balancer's agent"));
 }
 
 TEST_F(BalancerChoiceTest, AHostThatNobodySpeaksForIsRefusedUntilItIsKnown) {

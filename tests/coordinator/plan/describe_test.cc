@@ -23,7 +23,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
 
-constexpr char kConstraintsRemark[] = "order and colocation constraints, if there are any";
+constexpr char kConstraintsRemark[] = "'apply' does not change order and colocation constraints";
 
 using DescribeTest = HandmadeCluster;
 
@@ -100,7 +100,7 @@ TEST_F(DescribeTest, NodesThatConstraintsLeaveOut) {
       {"an operator's, on the primitive",
        [this] { Location("off", "web", "node-01", "-INFINITY"); },
        {"node-02", "node-03"},
-       "node-01 is left out, because the constraint off keeps web off it"},
+       "node-01 is left out, because the constraint off keeps web off that node"},
       {"a colleague's ban, which is there for a while",
        [this] { Location("cli-ban-web-on-node-01", "web", "node-01", "-INFINITY"); },
        {},
@@ -250,7 +250,7 @@ schedules:
   EXPECT_THAT(result.remarks,
               Contains(HasSubstr("resource gone of the stored description does not exist in the cluster")));
   EXPECT_THAT(result.remarks, Not(Contains(HasSubstr("guess"))));
-  EXPECT_THAT(result.remarks, Not(Contains(HasSubstr("no node answers"))));
+  EXPECT_THAT(result.remarks, Not(Contains(HasSubstr("no node passes"))));
 }
 
 TEST_F(DescribeTest, TheOneJettyIsTheAutoOfTheStoredDescription) {
@@ -267,7 +267,7 @@ resources:
   EXPECT_EQ(result.description.resources(0).min_serving(), 1u);
   EXPECT_THAT(result.remarks,
               Contains(HasSubstr("web: min_serving is 1 instead of 2, because there are only 2 instances")));
-  EXPECT_THAT(result.remarks, Contains(HasSubstr("no node answers on 9001/ as described; check them")));
+  EXPECT_THAT(result.remarks, Contains(HasSubstr("no node passes the health check on 9001/; check both settings")));
 }
 
 TEST_F(DescribeTest, WhatIsLeftOutIsSaid) {
@@ -292,7 +292,8 @@ TEST_F(DescribeTest, WhatIsLeftOutIsSaid) {
   for (const char* const remark :
        {"jettyfleet-web (systemd:jetty@x) is left out: name must not begin with jettyfleet-",
         "again (systemd:jetty9) is left out: unit jetty9 is already the unit of resource web",
-        "not Jetty, so left out of the description and unchanged by 'apply': vip", "the cluster is in maintenance mode",
+        "these resources do not run Jetty, so the description omits them and 'apply' does not change them: vip",
+        "the cluster is in maintenance mode",
         "node node-01 is in standby, which", "node node-03 is in maintenance and offline, which"}) {
     EXPECT_THAT(result.remarks, Contains(HasSubstr(remark)));
   }
@@ -326,8 +327,8 @@ TEST_F(DescribeTest, WhatStandsInTheWay) {
       {"no CIB", [this] { cib().set_error("cibadmin: timed out"); }, absl::StatusCode::kUnavailable,
        "cibadmin: timed out"},
       {"no Jetty", [this] { cib().mutable_primitives(0)->set_type("nginx"); }, absl::StatusCode::kNotFound,
-       "it has web (systemd:nginx)"},
-      {"nothing", [this] { cib().clear_primitives(); }, absl::StatusCode::kNotFound, "it has none at all"},
+       "The cluster has web (systemd:nginx)"},
+      {"nothing", [this] { cib().clear_primitives(); }, absl::StatusCode::kNotFound, "The cluster has no resources"},
       {"no name for it", [this] { cib().mutable_primitives(0)->set_id("jettyfleet-x"); },
        absl::StatusCode::kFailedPrecondition, "jettyfleet-x (systemd:jetty9) is left out: name must not"},
   };
@@ -394,7 +395,8 @@ TEST_F(DescribeTest, NodesThatNothingAllowsAreLeftOut) {
   Location("b", "web-clone", "node-02", "10");
   const DescribeResult result = Described();
   EXPECT_THAT(result.description.nodes(), ElementsAre("node-01", "node-02"));
-  EXPECT_THAT(result.remarks, Contains(HasSubstr("node-03 is left out, because no constraint allows it there")));
+  EXPECT_THAT(result.remarks,
+              Contains(HasSubstr("node-03 is left out, because no constraint allows the resource on that node")));
 }
 
 }  // namespace

@@ -69,7 +69,7 @@ TEST_F(FoundApplicationsTest, AUnitOutsideTheClusterIsDescribedIfItIsTheOnlyOne)
   EXPECT_THAT(Resources(), ElementsAre("wiremock:9090"));
   EXPECT_THAT(result_.remarks, Contains(HasSubstr("wiremock.service runs outside the cluster")));
   Listen("kafka", 9092);
-  EXPECT_THAT(Resources(), ElementsAre(HasSubstr("JVMs listen in kafka, wiremock")));
+  EXPECT_THAT(Resources(), ElementsAre(HasSubstr("listening JVM outside the cluster: kafka, wiremock")));
 }
 
 TEST_F(FoundApplicationsTest, TheReleaseComesFromAnInspection) {

@@ -233,7 +233,7 @@ TEST(Units, NoSecondResourceIsMadeForAnotherNameOfOne) {
   EXPECT_EQ(MakePlan(world.description, view).refused, "");
   alias.set_fragment_path("/lib/systemd/system/jetty9.service");
   const Plan plan = MakePlan(world.description, view);
-  EXPECT_THAT(plan.refused, HasSubstr("an alias of jetty9.service; describe it as unit: jetty"));
+  EXPECT_THAT(plan.refused, HasSubstr("an alias of jetty9.service; in the description, use unit: jetty"));
   EXPECT_THAT(plan.steps, IsEmpty());
 }
 
@@ -488,7 +488,7 @@ INSTANTIATE_TEST_SUITE_P(
     All, Refused,
     testing::Values(
         RefusedCase{"NameTaken", [](World* world) { world->AddPrimitive("jetty", "nginx"); },
-                    "that is systemd:nginx, not systemd:jetty9; check the unit in the description"},
+                    "that is systemd:nginx, not systemd:jetty9. Check 'unit' in the description"},
         RefusedCase{"TwoOfThem",
                     [](World* world) {
                       world->AddClone();
@@ -507,13 +507,14 @@ INSTANTIATE_TEST_SUITE_P(
                 world->cib.mutable_locations(world->cib.locations_size() - 1)->set_has_rule(true);
               }
             },
-            "web-everywhere could not start on any node: constraints that jettyfleet does not change keep it off "
-            "node-01, node-02, node-03"},
+            "web-everywhere would be unable to start on any node: it is banned from node-01, node-02, node-03 "
+            "by constraints that jettyfleet does not change"},
         RefusedCase{
             "TwoMonitors", [](World* world) { World::AddOperation(world->AddClone(), "monitor", "60s", "20s"); },
-            "web has 2 monitors (interval 10s, 60s), but a description has only one; jettyfleet leaves them unchanged"},
+            "web has 2 monitors (interval 10s, 60s), but a description supports only one; "
+            "jettyfleet leaves the monitors unchanged"},
         RefusedCase{"ANodeThatIsNone", [](World* world) { world->description.add_nodes("node-09"); },
-                    "the description names node-09, the cluster has node-01, node-02, node-03"},
+                    "the description names node-09, but the cluster's nodes are node-01, node-02, node-03"},
         RefusedCase{"APreferenceForANodeThatIsLeftOut",
                     [](World* world) {
                       world->AddClone();
@@ -521,7 +522,8 @@ INSTANTIATE_TEST_SUITE_P(
                       world->description.add_nodes("node-01");
                       world->description.add_nodes("node-02");
                     },
-                    "the constraint likes-three gives web-everywhere a score of 100 there; change the description or "
+                    "the constraint likes-three gives web-everywhere a score of 100 on that node; change "
+                    "the description or "
                     "the constraint"},
         RefusedCase{"NoQuorum", [](World* world) { world->cluster.set_dc_with_quorum(v1::ANSWER_NO); },
                     "no DC with quorum can be reached (node-01 names node-01 WITHOUT quorum"}),
@@ -532,7 +534,7 @@ TEST(PlannerTest, EachStepSaysWhatWasFound) {
   world.AddClone()->mutable_operations(0)->set_interval("30s");
   const Plan plan = world.Plan();
   ASSERT_EQ(plan.steps.size(), 1u);
-  EXPECT_EQ(plan.steps[0].what, "set interval=10s of monitor of web");
+  EXPECT_EQ(plan.steps[0].what, "set interval=10s for the monitor operation of web");
   EXPECT_EQ(plan.steps[0].found, "interval is 30s");
 }
 
@@ -548,7 +550,7 @@ TEST(PlannerTest, WhatTheDescriptionDoesNotSpeakOfIsRemarkedOnAndLeftAlone) {
   const Plan plan = world.Plan();
   EXPECT_THAT(plan.steps, IsEmpty());
   EXPECT_THAT(plan.remarks,
-              ElementsAre(HasSubstr("constraint office-hours of web-everywhere has a rule"),
+              ElementsAre(HasSubstr("constraint office-hours for web-everywhere is rule-based"),
                           HasSubstr("web has resource-stickiness=100"), HasSubstr("web-everywhere has notify=true"),
                           HasSubstr("node node-02 is offline"), HasSubstr("node node-03 is in standby")));
   // Its return restarts instances elsewhere when a clone before Jetty's does not interleave.
@@ -569,7 +571,9 @@ void ExpectAsked(bool asked, const std::function<void(World*, ClusterView*)>& ma
   view.description = before.description;
   const std::string why_not = WhyNotInParallel(world.description, view);
   EXPECT_EQ(why_not.empty(), !asked);
-  EXPECT_THAT(why_not, HasSubstr(asked ? "jetty runs on node-02 alone, and clients would reach 3 instances" : ""));
+  EXPECT_THAT(why_not,
+              HasSubstr(asked ? "jetty runs on node-02 only, but with this description clients would reach "
+                                "3 instances" : ""));
 }
 
 TEST(PlannerTest, OneInstanceThatGetsCompanyNeedsSomebodysWord) {

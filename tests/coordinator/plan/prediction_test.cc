@@ -127,7 +127,8 @@ TEST(SurpriseTest, AnotherPlacementIsOne) {
   ClusterView after = before;
   InEveryView(&after, [](v1::ClusterFact* fact) { fact->mutable_instances()->RemoveLast(); });
   EXPECT_EQ(Surprise(Steady(), InstancesOf(before), after),
-            "Pacemaker was expected to run web on node-01, node-02, node-03, but it runs on node-01, node-02");
+            "Pacemaker was expected to run web on node-01, node-02, node-03, but the resource runs on "
+            "node-01, node-02");
 }
 
 TEST(SurpriseTest, APredictionIsForTheMembersThatThereWere) {
@@ -171,7 +172,8 @@ TEST(SurpriseTest, AnInstanceThatWasRestartedUnasked) {
   ClusterView after = before;
   after.nodes.at("node-02").report.mutable_units(0)->set_main_pid(999);
   EXPECT_THAT(Surprise(Steady(), InstancesOf(before), after),
-              HasSubstr("web on node-02 was not expected to stop, but it was restarted (process 101 is now 999)"));
+              HasSubstr("web on node-02 was not expected to stop, but it was restarted (process 101 was "
+                        "replaced by process 999)"));
   v1::Prediction asked = Steady();
   Expect(&asked, "stop", "web", "node-02");
   EXPECT_EQ(Surprise(asked, InstancesOf(before), after), "");

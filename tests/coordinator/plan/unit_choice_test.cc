@@ -57,7 +57,8 @@ TEST(UnitChoice, AmbiguousListsWhatEachNodeHas) {
   for (const auto& [node, host] : ViewWithUnits().nodes) GiveUnit(&view, node, "jetty@blue.service");
   EXPECT_THAT(Why(view, Auto(view)),
               HasSubstr("there is more than one: node-01 has jetty9, jetty@blue; node-02 has "
-                        "jetty9, jetty@blue; node-03 has jetty9, jetty@blue; set 'unit' to its name"));
+                        "jetty9, jetty@blue; node-03 has jetty9, jetty@blue; set 'unit' to the name of the "
+                        "application's unit"));
 }
 
 TEST(UnitChoice, OfSeveralTheOneThatTheClusterRuns) {

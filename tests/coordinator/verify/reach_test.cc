@@ -80,7 +80,7 @@ TEST(JudgeReachTest, AnswersAreJudged) {
   const Case cases[] = {
       {"all", {"u", absl::OkStatus(), {{"a", 2}, {"b", 1}}, 3, 0, "", 0}, v1::ANSWER_YES, "every node answered (a 2, b 1)"},
       {"one is silent", {"u", absl::OkStatus(), {{"a", 24}}, 24, 0, "", 0}, v1::ANSWER_NO,
-       "never answered by b in 24 requests; answered: a 24"},
+       "no response from b in 24 requests; answered: a 24"},
       {"one fails", {"u", absl::OkStatus(), {{"a", 1}, {"b", 1}}, 3, 1, "reset", 0}, v1::ANSWER_NO,
        "1 of 3 requests failed (reset); answered: a 1, b 1"},
       {"all fail", {"u", absl::OkStatus(), {}, 24, 24, "connect", 0}, v1::ANSWER_NO, "24 of 24 requests failed (connect)"},

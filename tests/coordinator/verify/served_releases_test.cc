@@ -24,7 +24,7 @@ TEST(ServedReleasesTest, VersionsMayDifferOnlyAsARolloutHasLeftThem) {
   view.nodes.at("node-01").report.mutable_http(0)->set_version("1");
   EXPECT_EQ(finding(), "");
   view.nodes.at("node-03").report.mutable_http(0)->set_version("0.9");
-  EXPECT_THAT(finding(), testing::HasSubstr("1 on node-01, 0.9 on node-03, and no rollout explains"));
+  EXPECT_THAT(finding(), testing::HasSubstr("1 on node-01, 0.9 on node-03, but no rollout accounts for"));
   v1::ReleaseRuleFact* const rule = cib->add_release_rules();
   rule->set_resource("web-clone");
   rule->add_nodes()->set_node("node-01");
