@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
@@ -56,13 +57,29 @@ absl::Time TrafficBaselineEndsAt(const NodeRun& run, const Operation& operation)
   return BaselineSince(operation, run) + (is_repeated ? std::min(length, kBaselineAgain) : length);
 }
 
+// Returns true if the first node's baseline has reached its full length, counted from the start of staging. The number
+// of requests shows that the probe ran for that long, which it does only on a healthy cluster.
+bool WasMeasuredDuringStaging(const NodeRun& run, const StepContext& context) {
+  const Operation& operation = context.op;
+  if (BaselineWindow(operation, run) != kFirstBaselineWindow) return false;
+  const absl::Duration length = FromProto(operation.spec.baseline());
+  const bool began_early_enough = absl::c_any_of(operation.actions, [&](const IssuedAction& action) {
+    return action.action.has_stage_archive() && action.issued_at + length <= context.now;
+  });
+  const v1::TrafficSummary* const measured = FeltIn(context.input.traffic.windows, kFirstBaselineWindow);
+  if (!began_early_enough || measured == nullptr) return false;
+  const uint32_t rate = TrafficOf(context.view.description, operation.spec.resource()).traffic.requests_per_second();
+  return rate > 0 && absl::Seconds(measured->requests()) / rate >= length;
+}
+
 StepResult AwaitTrafficBaseline(const NodeRun& run, absl::Time end, StepContext* context) {
   const Operation& operation = context->op;
   context->WakeAt(std::min(end, context->now + kAnswersPoll));
   const bool has_nothing_to_measure = operation.spec.enough_answers() > 0 && !HasTraffic(context->view.description);
-  return StepResult::DoneIf(
-      context->now >= end || has_nothing_to_measure || HasEnoughAnswers(operation, context->input.traffic, run),
-      "the traffic baseline");
+  return StepResult::DoneIf(context->now >= end || has_nothing_to_measure ||
+                                HasEnoughAnswers(operation, context->input.traffic, run) ||
+                                WasMeasuredDuringStaging(run, *context),
+                            "the traffic baseline");
 }
 
 // Returns Done once the traffic probe has had a response from its configured URL. Fails at `deadline`, because the

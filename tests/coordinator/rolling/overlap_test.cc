@@ -59,6 +59,27 @@ TEST_F(OverlapTest, BaselineBeginsDuringTheLockOnlyOnAHealthyCluster) {
   EXPECT_THAT(DecideAt(5), Not(HasSubstr("traffic")));
 }
 
+TEST_F(OverlapTest, TrafficDuringStagingCountsTowardsTheBaseline) {
+  site_.description.mutable_traffic()->set_url("http://lb-01/");
+  site_.description.mutable_traffic()->set_requests_per_second(10);
+  site_.traffic.running = true;
+  records_ = Visiting(v1::NODE_STEP_GATE);
+  records_[0].mutable_operation_began()->mutable_spec()->mutable_baseline()->set_seconds(5);
+  records_[0].mutable_operation_began()->mutable_spec()->clear_enough_answers();
+  v1::Action stage;
+  stage.mutable_stage_archive();
+  Add(16, Issued("d-1/node-01/stage/7.1", "node-01", "node-01", stage, false, Noon()));
+  Add(19, EndedWith("d-1/node-01/stage/7.1", v1::ActionResult::OUTCOME_DONE));
+  Add(20, Entered("node-01", v1::NODE_STEP_BASELINE));
+  Add(20, BaselineTaken());
+  Add(20, PredictionTaken());
+  site_.traffic.windows["baseline"].set_requests(50);
+  EXPECT_THAT(DecideAt(20), Not(HasSubstr("DRAIN")));
+  EXPECT_THAT(DecideAt(21), HasSubstr("enter node-01 DRAIN"));
+  site_.traffic.windows["baseline"].set_requests(10);
+  EXPECT_THAT(DecideAt(21), Not(HasSubstr("DRAIN"))) << "the probe began late";
+}
+
 TEST_F(OverlapTest, EarlyFailuresCountOnceTheGateHasOpened) {
   site_.traffic.windows[""].set_failures(3);
   records_ = Visiting(v1::NODE_STEP_GATE);
