@@ -57,8 +57,10 @@ absl::Duration ScaleToPlan(const Operation& earlier, const Rounds& planned, absl
         break;
       case TimedStep::kBake: {
         // On a quiet site, each bake time is extended until there are enough requests to compare.
-        const absl::Duration extension = took / done.all - FromProto(earlier.spec.rollout().bake());
-        if (std::min(extension, planned_bake) > absl::ZeroDuration()) total += extension * planned.with_work;
+        const absl::Duration earlier_bake = FromProto(earlier.spec.rollout().bake());
+        // Without a bake time, only test requests are awaited, so the two kinds of extension are not comparable.
+        if ((earlier_bake == absl::ZeroDuration()) != (planned_bake == absl::ZeroDuration())) break;
+        total += std::max(took / done.all - earlier_bake, absl::ZeroDuration()) * planned.with_work;
         break;
       }
       default:

@@ -124,7 +124,8 @@ void AddBakesAndPauses(const Operation& operation, StepTimeline* timeline) {
   if (operation.audit_began_at != absl::InfinitePast()) end = std::min(end, operation.audit_began_at);
   if (!operation.paused_by.empty()) timeline->Add(SpanLayer::kPause, TimedStep::kPause, operation.paused_at, end);
   const absl::Duration bake = FromProto(operation.spec.rollout().bake());
-  if (bake <= absl::ZeroDuration()) return;
+  // Even a bake time of zero is extended until there are enough responses to compare latencies.
+  if (bake <= absl::ZeroDuration() && operation.spec.budget().slower_percent() == 0) return;
   for (const NodeVisit& visit : operation.visits) {
     timeline->Add(SpanLayer::kBake, TimedStep::kBake, visit.ended_at, std::min(end, visit.ended_at + bake));
     timeline->Add(SpanLayer::kExtendedBake, TimedStep::kBake, visit.ended_at, end);

@@ -84,6 +84,14 @@ TEST(TimeSpentTest, SmokeTestIsNotBlamedOnTheLoadBalancer) {
   EXPECT_EQ(times[TimedStep::kUndrain], Seconds(1));
 }
 
+TEST(TimeSpentTest, WaitingForLatenciesIsBakeTimeEvenIfThatIsZero) {
+  Operation operation = Restart({Visit("a", 0, 0), Visit("b", 14, 0)});
+  operation.spec.mutable_budget()->set_slower_percent(50);
+  EXPECT_EQ(TimeByStep(operation)[TimedStep::kBake], Seconds(4));
+  EXPECT_EQ(FromProto(EstimateDuration(operation.spec, Turns({1, 2, 3, 4}), {operation}).likely()),
+            Seconds(1 + 4 * 12));
+}
+
 TEST(EstimateTest, ScalesToThePlannedRoundsAndBakeTimeWithoutPauses) {
   v1::DrillSpec spec = PausedRestart().spec;
   *spec.mutable_rollout()->mutable_bake() = ToProto(Seconds(5));
