@@ -1,5 +1,5 @@
 """Two ways to take every node out and back, beside each other: ours, told by its journal, and one that sets nodes to
-standby, told by the CIB. Both are looked on at by the same watchers."""
+standby, told by the CIB. The nodes' ports are watched in the same way for both."""
 import contextlib
 import json
 import sys
@@ -38,15 +38,14 @@ class Rolling:
         self.cluster = Cluster(self.target, arguments.resource, f"http://127.0.0.1:{arguments.port}{arguments.path}")
 
     def _watched(self, run):
-        """Runs it while every node's own port and the CIB are watched."""
+        """Runs it while every node's own port is watched."""
         with contextlib.ExitStack() as stack:
             samples = {node: stack.enter_context(Watcher(self.target, node, SERVES, self.arguments.port,
                                                          self.arguments.path, SAMPLE_S)) for node in self.cluster.nodes}
-            standby = stack.enter_context(Watcher(self.target, self.target.node, STANDBY, CIB_SAMPLE_S))
             outcome = run()
             # A script returns before the last node serves.
             self.cluster.wait_until_whole()
-        return outcome, {node: watcher.changes for node, watcher in samples.items()}, standby.changes
+        return outcome, {node: watcher.changes for node, watcher in samples.items()}
 
     def _timed(self, host, *command):
         """Seconds of a command on a host."""
@@ -58,7 +57,7 @@ class Rolling:
     def ours(self, *command):
         """One operation of jettyfleet, from the command's start to its end."""
         before = self.target.last_sequence()
-        wall, samples, _ = self._watched(lambda: self._timed("ops-01", "jettyfleet", *command))
+        wall, samples = self._watched(lambda: self._timed("ops-01", "jettyfleet", *command))
         records = self.target.events_after(before)
         operations = journal.began(records)
         if len(operations) != 1:
@@ -71,9 +70,10 @@ class Rolling:
 
     def by_standby(self, run):
         """`run` returns its own wall time in seconds."""
-        wall, samples, standby = self._watched(run)
+        with Watcher(self.target, self.target.node, STANDBY, CIB_SAMPLE_S) as standby:
+            wall, samples = self._watched(run)
         touched = {}
-        for at, nodes in standby:
+        for at, nodes in standby.changes:
             for node in nodes:
                 touched.setdefault(node, at)
         return {"s": wall, "touched": touched, "samples": samples}
