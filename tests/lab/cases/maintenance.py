@@ -51,6 +51,12 @@ def test_a_task_runs_where_the_cluster_is_stopped(lab):
         check("topsecret" not in report.out and "looked around" in report.out, str(report))
 
 
+def test_a_task_with_unfinished_downloads_has_something_to_do(lab):
+    with installed(lab, "download", "#!/bin/sh\necho 'unfinished: 1 of 2 files'\nexit 101\n"):
+        planned = lab.jettyfleet("rollout", "plan", "--task", "download")
+        check(planned.code == 0 and "1 of 2 files" in planned.out and "nothing to do" not in planned.out, str(planned))
+
+
 def test_full_a_task_that_fails_touches_no_other_node(lab):
     with installed(lab, "note", NOTE):
         for node in lab.nodes:
