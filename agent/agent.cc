@@ -96,7 +96,7 @@ void Agent::WatchForSilence() {
   absl::Duration next = heard_at_ + kSilence - clock_.MonotonicNow();
   if (IsLeftAlone()) {
     if (!actor_.ends_in_silence()) {
-      LogWarning("lost contact with the coordinator; undoing its temporary changes");
+      LogWarning("lost contact with the coordinator; undoing the temporary changes that the coordinator requested");
       actor_.SweepNow();
     }
     next = kGiveBackRetry;
@@ -110,7 +110,7 @@ void Agent::WatchForSilence() {
 
 void Agent::OnWelcome(const v1::Welcome& welcome) {
   // What it is told has to be true a moment later, too.
-  if (actor_.ends_in_silence()) return link_.Restart("its temporary changes are being undone");
+  if (actor_.ends_in_silence()) return link_.Restart("the agent is still undoing the coordinator's temporary changes");
   heard_at_ = clock_.MonotonicNow();
   if (const absl::Status noted = actor_.Obey(welcome.coordinator(), welcome.epoch()); !noted.ok()) {
     return link_.Restart(std::string(noted.message()));

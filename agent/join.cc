@@ -111,8 +111,8 @@ absl::StatusOr<Identity> Join::Check(const HostFile& file) {
   absl::StatusOr<Identity> identity = ParseIdentity(info->uri);
   if (!identity.ok()) return identity.status();
   if (identity->role == Role::kAgent || identity->role == Role::kLb) return identity;
-  return absl::FailedPreconditionError(
-      absl::StrCat("it is for ", DescribeIdentity(*identity), ", not for an agent or a load balancer's host"));
+  return absl::FailedPreconditionError(absl::StrCat("the certificate in this file is for ", DescribeIdentity(*identity),
+                                                    ", not for an agent or a load balancer's host"));
 }
 
 absl::Status Join::CheckHost(const Identity& identity, const HostFile& file) {
@@ -126,8 +126,9 @@ absl::Status Join::CheckHost(const Identity& identity, const HostFile& file) {
   if (!options_.node.empty() && (options_.node != identity.name || options_.cluster != identity.cluster)) {
     return absl::FailedPreconditionError(
         absl::StrCat(options_.settings, " is for node ", options_.node, ", cluster ", Quoted(options_.cluster),
-                     ", but the file is for ", DescribeIdentity(identity), "; use this host's own file, or remove ",
-                     options_.settings, " to change this host's identity"));
+                     ", but the file given to 'join' is for ", DescribeIdentity(identity),
+                     "; use the file that was created for this host, or remove ", options_.settings,
+                     " to change this host's identity"));
   }
   struct stat about;
   const bool has_socket =
@@ -135,8 +136,9 @@ absl::Status Join::CheckHost(const Identity& identity, const HostFile& file) {
   if (identity.role == Role::kAgent) {
     // The cluster may run HAProxy on another node now.
     if (!has_socket) {
-      out_ << "HAProxy is not running here: there is no socket " << file.haproxy_socket << "; it needs 'stats socket "
-           << file.haproxy_socket << " mode 660 level admin'" << std::endl;
+      out_ << "HAProxy is not running here: there is no socket " << file.haproxy_socket
+           << "; HAProxy's configuration needs 'stats socket " << file.haproxy_socket << " mode 660 level admin'"
+           << std::endl;
     }
     return CheckNode(identity.name);
   }
@@ -146,9 +148,9 @@ absl::Status Join::CheckHost(const Identity& identity, const HostFile& file) {
          << std::endl;
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(
-      absl::StrCat("there is no socket ", file.haproxy_socket, "; start HAProxy with 'stats socket ",
-                   file.haproxy_socket, " mode 660 level admin', or create the file again with --haproxy-socket"));
+  return absl::FailedPreconditionError(absl::StrCat(
+      "there is no socket ", file.haproxy_socket, "; start HAProxy with 'stats socket ", file.haproxy_socket,
+      " mode 660 level admin', or create this host's file again with 'jettyfleet pki hosts' and --haproxy-socket"));
 }
 
 absl::Status Join::CheckNode(const std::string& node) {
@@ -160,8 +162,9 @@ absl::Status Join::CheckNode(const std::string& node) {
   }
   const absl::string_view name = absl::StripAsciiWhitespace(asked.out);
   if (name == node) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("the file is for node ", node, ", but the cluster calls this host ",
-                                                    name, "; use that node's file"));
+  return absl::FailedPreconditionError(absl::StrCat("the file is for node ", node,
+                                                    ", but this host's Pacemaker node name is ", name,
+                                                    "; use the file that was created for this host"));
 }
 
 // A reinstalled node has to join before its cluster starts, or Jetty could start with the release of its image.
@@ -177,9 +180,10 @@ absl::Status Join::CheckStoppedNode(const std::string& node) {
   }
   if (options_.node == node) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      "the file is for node ", node, ", but this host is called ", host, ", and the cluster is stopped here and ",
-      "cannot confirm its name; use this host's own file, or confirm the name with 'jettyfleet-agent --node ", node,
-      " --cluster CLUSTER join FILE'"));
+      "the file is for node ", node, ", but this host is called ", host, ". Pacemaker is not running here, ",
+      "so the node name cannot be verified. Use the file that was created for this host. If this is the right file, "
+      "run 'jettyfleet-agent --node ",
+      node, " --cluster CLUSTER join FILE'"));
 }
 
 absl::StatusOr<bool> Join::Keep(const std::string& path, const std::string& content) {

@@ -181,9 +181,10 @@ int main(int argc, char** argv) {
   app.add_option("--pki", settings.pki, "Directory with ca.pem, cert.pem and key.pem");
   app.add_option("--state", settings.state, "Directory of the agent's state and leases");
   app.add_option("--configuration-below", settings.configuration_below,
-                 "Folder in which rollouts may also change files that root executes or sources; may be repeated");
-  app.add_option("--archives-below", settings.archives_below,
-                 "Path at or below which rollouts may replace any file or tree; may be repeated");
+                 "Directory in which rollouts may also change files that root executes or sources; may be repeated");
+  app.add_option(
+      "--archives-below", settings.archives_below,
+      "Path (including subdirectories) where rollouts may replace any file or directory tree; may be repeated");
   app.add_flag("--debug", settings.debug, "Log debug messages");
   app.require_subcommand(1);
   CLI::App* const run = app.add_subcommand("run", "Report to the coordinator and carry out its actions");
@@ -193,7 +194,7 @@ int main(int argc, char** argv) {
   undo->add_flag("--all", all, "Undo all changes by jettyfleet on this host and in its cluster");
   // Of our own units only.
   const CLI::App* const is_set_up =
-      app.add_subcommand("is-set-up", "exit with 0 where there is a certificate to start with")->group("");
+      app.add_subcommand("is-set-up", "Exit with 0 if the agent has a certificate")->group("");
   CLI::App* const sweep =
       app.add_subcommand("sweep", "Undo changes that were active when the host went down; run at boot");
   bool release_rules = false;
@@ -203,7 +204,7 @@ int main(int argc, char** argv) {
                   "Also remove the cluster's rules that control which release may run");
   const CLI::App* const restart =
       app.add_subcommand("restart-when-idle",
-                         "exit with 0 once the agent was restarted, with 1 while something is in flight")
+                         "Restart the agent if it is idle; exit with 1 if it is busy")
           ->group("");
   std::string host_file;
   CLI::App* const join =

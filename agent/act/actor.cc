@@ -96,7 +96,7 @@ absl::Status Actor::Open() {
   // An agent that is down is worse: nobody would see this host, and nothing on it could be undone.
   for (const absl::Status& opened : {leases, log}) {
     if (absl::IsDataLoss(opened)) {
-      LogError(absl::StrCat(opened.message(), "; until then only undo is accepted"));
+      LogError(absl::StrCat(opened.message(), "; until the file is repaired, this agent accepts only undo actions"));
     } else if (!opened.ok()) {
       return opened;
     }
@@ -115,21 +115,22 @@ absl::Status Actor::Open() {
 
 absl::Status Actor::Obey(const std::string& coordinator, uint64_t epoch) {
   if (!Obeys(obeyed_coordinator(), highest_epoch(), coordinator, epoch)) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("refused: coordinator ", coordinator, " has epoch ", epoch, ", but this agent has accepted ",
-                     obeyed_coordinator().empty() ? "another" : obeyed_coordinator(), " up to epoch ", highest_epoch(),
-                     "; `jettyfleet status` says what to do"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "refused: coordinator ", coordinator, " has epoch ", epoch, ", but this agent already takes commands from ",
+        obeyed_coordinator().empty() ? "another coordinator" : obeyed_coordinator(), " with epoch ", highest_epoch(),
+        "; `jettyfleet status` says what to do"));
   }
   if (const absl::Status noted = log_.Obey(coordinator, epoch); !noted.ok()) {
-    LogError(absl::StrCat("epoch ", epoch, " could not be saved, so only undo is accepted: ", noted.message()));
+    LogError(absl::StrCat("epoch ", epoch,
+                          " could not be saved, so this agent accepts only undo actions: ", noted.message()));
   }
   return absl::OkStatus();
 }
 
 std::optional<v1::ActionResult> Actor::AnswerAtOnce(const v1::Action& action) {
   if (action.kind_case() == v1::Action::KIND_NOT_SET) {
-    v1::ActionResult unknown =
-        Refused("this agent does not support that kind of action; if it is older than the coordinator, update it");
+    v1::ActionResult unknown = Refused(
+        "this agent does not support that kind of action; update the agent if it is older than the coordinator");
     unknown.set_outcome(v1::ActionResult::OUTCOME_UNIMPLEMENTED);
     return unknown;
   }
@@ -151,7 +152,8 @@ std::optional<v1::ActionResult> Actor::AnswerAtOnce(const v1::Action& action) {
   absl::Status durable = log_.RaiseEpoch(action.epoch());
   if (durable.ok()) durable = damaged_lease_;
   if (!durable.ok() && !Undoes(action)) {
-    return Refused(absl::StrCat("this agent cannot save its state, so only undo is accepted: ", durable.message()));
+    return Refused(
+        absl::StrCat("this agent cannot save its state, so it accepts only undo actions: ", durable.message()));
   }
   return std::nullopt;
 }

@@ -48,7 +48,8 @@ std::string Problem(const v1::SetLbWeight& act) {
   }
   if (configured || act.mode() == v1::SetLbWeight::MODE_BACK) return "";
   if (act.mode() != v1::SetLbWeight::MODE_LEASED) {
-    return absl::StrCat("field mode is ", static_cast<int>(act.mode()), ": it must be leased, configured or back");
+    return absl::StrCat("field mode is ", static_cast<int>(act.mode()),
+                        ": it must be 'leased', 'configured' or 'back'");
   }
   if (act.weight() > kMostWeight) return absl::StrCat("field weight is ", act.weight(), ": at most ", kMostWeight);
   return LeaseDurationProblem(act.duration());
@@ -105,7 +106,7 @@ std::string Problem(const v1::SetOperation& act) {
     return Wrong("operation", act.operation(), "it must be monitor, start or stop");
   }
   if (!act.has_interval() && !act.has_timeout() && act.on_fail().empty()) {
-    return "fields interval, timeout and on_fail are unset: one of them has to be changed";
+    return "fields interval, timeout and on_fail are unset: at least one is required";
   }
   return act.has_interval() && act.operation() != "monitor" ? "field interval is only for monitor" : "";
 }
@@ -176,11 +177,12 @@ std::string Problem(const v1::SwitchArchive& act) {
   }
   if (problem.empty() && configures) problem = Problem(act.place());
   if (!problem.empty()) return problem;
-  return act.has_before() ? "" : "field before is not set: a deployment needs a deadline";
+  return act.has_before() ? "" : "field 'before' is not set: a deployment needs a deadline";
 }
 
 std::string Problem(const v1::MarkReleases& act) {
-  if (act.nodes().empty() && act.allowed().empty()) return "fields nodes and allowed are empty: nothing would change";
+  if (act.nodes().empty() && act.allowed().empty())
+    return "fields 'nodes' and 'allowed' are empty: nothing would change";
   std::set<std::string> named;
   for (const v1::NodeMark& node : act.nodes()) {
     if (!named.insert(node.node()).second) return absl::StrCat("field nodes names ", node.node(), " twice");
@@ -204,7 +206,7 @@ std::string Problem(const v1::ReadDocument& act) {
 
 std::string Problem(const v1::RunSmokeTest& test) {
   return test.requests().empty() && test.program().empty()
-             ? "fields requests and program are empty: nothing would be tested"
+             ? "fields 'requests' and 'program' are empty: nothing would be tested"
              : "";
 }
 
@@ -227,7 +229,8 @@ std::string Problem(const v1::PredictTransition& look) {
   using Look = v1::PredictTransition;
   const bool about_resource = look.cause() == Look::CAUSE_EVICTED || look.cause() == Look::CAUSE_MONITOR_FAILS;
   if (about_resource == !look.resource().empty()) return Problem(look.remedy());
-  return about_resource ? "field resource is empty: this cause needs one" : "field resource is not allowed for this cause";
+  return about_resource ? "field resource is empty: this cause requires a resource"
+                        : "field resource is not allowed for this cause";
 }
 
 std::string KindProblem(const v1::Action& action);
@@ -235,14 +238,14 @@ std::string KindProblem(const v1::Action& action);
 // Those that could be done; a prediction of a prediction could not.
 std::string Problem(const v1::PredictActions& act) {
   for (const v1::Action& action : act.actions()) {
-    if (OnlyLooks(action)) return "field actions holds an action that changes nothing";
+    if (OnlyLooks(action)) return "field 'actions' contains an action that changes nothing";
     if (IsFault(action) || action.has_undo_fault()) {
-      return "field actions holds a fault, which changes no configuration";
+      return "field 'actions' contains a fault, which changes no configuration";
     }
     if (action.has_drop_staged() || action.has_switch_archive() || action.has_mark_releases()) {
-      return "field actions holds an archive action, which cannot be simulated";
+      return "field 'actions' contains an archive action, which cannot be simulated";
     }
-    if (action.has_maintain_node()) return "field actions holds a task, which cannot be simulated";
+    if (action.has_maintain_node()) return "field 'actions' contains a task, which cannot be simulated";
     if (std::string problem = KindProblem(action); !problem.empty()) return absl::StrCat("field actions: ", problem);
   }
   return Problem(act.remedy());

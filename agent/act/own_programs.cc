@@ -124,7 +124,7 @@ Task<v1::ActionResult> RunInspector(Tools& tools, Inspector inspector, std::stri
   v1::ActionResult result;
   if (!result.ParseFromString(ran.out) || result.outcome() == v1::ActionResult::OUTCOME_UNSPECIFIED) {
     co_return Failed(absl::StrCat(inspector.program, " printed ", ran.out.size(),
-                                  " bytes that are not a result; it may be from another version than the agent"));
+                                  " bytes of invalid output; its version may differ from the agent's"));
   }
   co_return result;
 }
@@ -134,7 +134,7 @@ Task<SweepReport> SweepMarkers(Tools& tools, Inspector inspector) {
   if (NoMarkers(inspector)) co_return report;
   const CommandResult ran = co_await tools.Run(SweepCommand(inspector));
   for (const absl::string_view line : absl::StrSplit(ran.out, '\n', absl::SkipEmpty())) {
-    report.undone.push_back(absl::StrCat("marker of a check ", absl::StripPrefix(line, "removed ")));
+    report.undone.push_back(absl::StrCat("temporary marker file ", absl::StripPrefix(line, "removed ")));
   }
   if (!ran.Worked()) {
     report.status = absl::UnavailableError(WithoutEffect("cannot remove a check's marker files", ran).message());

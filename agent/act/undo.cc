@@ -122,7 +122,7 @@ Task<bool> UndoTables(Hands& hands) {
     const absl::Status removed = co_await RemoveTable(hands.tools, table);
     whole = whole && removed.ok();
     if (removed.ok()) {
-      hands.Undone(absl::StrCat("table inet ", table, " of the packet filter"));
+      hands.Undone(absl::StrCat("table inet ", table, " in nftables"));
     } else {
       hands.NotUndone(removed.message());
     }
@@ -144,7 +144,9 @@ Task<bool> UndoHost(Hands& hands) {
   if (whole) {
     const absl::Status stopped = co_await DisarmAllTimers(hands.tools);
     if (!stopped.ok())
-      hands.Say(absl::StrCat("jettyfleet timers may remain; they will find nothing to undo: ", stopped.message()));
+      hands.Say(
+          absl::StrCat("some jettyfleet timers could not be stopped (harmless, as they have nothing left to undo): ",
+                       stopped.message()));
   }
   co_return whole;
 }
@@ -167,7 +169,7 @@ bool ForgetCibRecords(Hands& hands) {
       hands.NotUndone(removed.message());
     } else {
       hands.Say(absl::StrCat("left unchanged: lease ", id,
-                             " belongs to a cluster that this host has left, and expires there"));
+                             " belongs to a cluster that this host has left; the lease will expire in that cluster"));
     }
   }
   return whole;
@@ -181,8 +183,9 @@ bool TellAndForget(Hands& hands, const std::vector<v1::CibEntryFact>& before, co
       hands.Undone(Describe(entry));
     } else {
       whole = false;
-      hands.NotUndone(
-          absl::StrCat(Describe(entry), ": it is still in the CIB; remove it as section 1 of /usr/share/doc/jettyfleet*/runbook.md shows"));
+      hands.NotUndone(absl::StrCat(
+          Describe(entry),
+          ": this entry is still in the CIB; to remove it, follow section 1 of /usr/share/doc/jettyfleet*/runbook.md"));
     }
   }
   const std::map<std::string, v1::LeaseRecord> records = hands.leases.leases();
@@ -267,7 +270,7 @@ std::string HeldByLease(OneShot& shot) {
     if (OperationKindOf(lease.operation_id()) == "route change") continue;
     return absl::StrCat(DescribeHostLease(lease), " is held by operation ", lease.operation_id(), " until ",
                         CibTime(FromProto(lease.ends_at())), "; wait until then, abort the operation with ",
-                        "'jettyfleet abort ", lease.operation_id(), " --why TEXT', or undo only this with ",
+                        "'jettyfleet abort ", lease.operation_id(), " --why TEXT', or undo only this lease with ",
                         "'jettyfleet-agent undo ", id, "'");
   }
   return "";
@@ -285,24 +288,26 @@ Task<int> Ask(OneShot& shot, bool release_rules) {
   }
   const v1::ActionResult free = CheckNoOtherHoldsLock(*document, "", shot.clock.WallNow());
   if (free.outcome() != v1::ActionResult::OUTCOME_DONE) {
-    shot.out << "not removed: " << free.message()
-             << "; it needs this agent. Wait for it to finish, or abort it with 'jettyfleet abort "
-             << free.lock().operation_id() << " --why TEXT'" << std::endl;
+    shot.out
+        << "not removed: " << free.message()
+        << ". That operation needs this agent. Wait for the operation to finish, or abort it with 'jettyfleet abort "
+        << free.lock().operation_id() << " --why TEXT'" << std::endl;
     co_return 1;
   }
   for (const v1::ReleaseRuleFact& rule : document->ReleaseRules()) {
     if (!release_rules) {
       shot.out << "not removed: location rule " << rule.mark()
-               << " controls which release may run. Without agents it would keep Jetty off any node that loses its "
-                  "release attribute. Run 'jettyfleet-agent leave --release-rules' to remove the rule from the whole "
-                  "cluster; each node then runs the release it has"
+               << " controls which release may run. Without agents, the rule would keep Jetty off any node that loses "
+                  "the node attribute that records its release. Run 'jettyfleet-agent leave --release-rules' to remove "
+                  "the rule from the whole cluster; each node then runs the release it has"
                << std::endl;
       co_return 1;
     }
     const std::vector<std::string> kept_off = KeptOff(*document, rule);
     if (kept_off.empty()) continue;
     shot.out << "not removed: " << rule.mark() << " keeps " << rule.resource() << " off " << kept_off.front()
-             << ", which has another release and would start to serve it; roll the archive out to that node first"
+             << ", which has a different release. Without the rule, that node would start serving the wrong release; "
+                "roll the archive out to that node first"
              << std::endl;
     co_return 1;
   }
@@ -318,7 +323,7 @@ Task<int> RemoveRules(OneShot& shot) {
   for (const v1::ReleaseRuleFact& rule : rules) {
     const v1::ActionResult removed = co_await RemoveReleaseRule(cib, rule);
     const bool done = removed.outcome() == v1::ActionResult::OUTCOME_DONE;
-    shot.out << (done ? "undone: " : "not undone: ") << "release rule " << rule.mark() << (done ? "" : ": ")
+    shot.out << (done ? "undone: " : "not undone: ") << "location rule " << rule.mark() << (done ? "" : ": ")
              << removed.message() << std::endl;
     if (!done) co_return 1;
   }

@@ -91,8 +91,8 @@ bool IsInFolders(const std::string& path, const std::vector<std::string>& folder
 }
 
 std::string HowToAllow(const std::string& path) {
-  return absl::StrCat("; to allow it on this node, add 'archives-below = \"", path,
-                      "\"' to /etc/jettyfleet/agent.conf and restart jettyfleet-agent");
+  return absl::StrCat("; to allow this path, add 'archives-below = \"", path,
+                      "\"' to /etc/jettyfleet/agent.conf on this node and restart jettyfleet-agent");
 }
 
 absl::Status CheckTargetAllowed(const v1::StageArchive& act, const UnitState& unit, const StagerPlaces& places) {
@@ -100,14 +100,14 @@ absl::Status CheckTargetAllowed(const v1::StageArchive& act, const UnitState& un
   if (IsInFolders(target, places.archives_below)) return absl::OkStatus();
   if (!IsWarPath(target) && (!IsJarPath(target) || BelongsToSystem(target))) {
     return absl::FailedPreconditionError(absl::StrCat("the ", ReleaseKindName(act.kind()), " ", target,
-                                                      " may be replaced only if the node allows it",
+                                                      " is outside the paths that rollouts are allowed to replace",
                                                       HowToAllow(target)));
   }
   const std::vector<std::string> own = FoldersOf(unit);
   if (IsBelowAny(target, own) || CommandNames(unit, target)) return absl::OkStatus();
   if (IsWarPath(target) && (WasStagedBefore(target, places.releases) || MayReplace(act, unit))) return absl::OkStatus();
   if (!unit.facts.error().empty()) return absl::UnavailableError(unit.facts.error());
-  return absl::FailedPreconditionError(absl::StrCat(target, " is not below the application's base (",
+  return absl::FailedPreconditionError(absl::StrCat(target, " is outside the application's base directory (",
                                                     own.empty() ? "unknown" : own.front(), ")",
                                                     HowToAllow(ParentDirectory(target))));
 }

@@ -59,8 +59,8 @@ absl::StatusOr<uint64_t> Fetch(StagingArea& area, const v1::StageArchive& act, F
 }  // namespace
 
 v1::ActionResult NoLongerKept(const v1::StageArchive& act) {
-  return Refused(
-      absl::StrCat(act.sha256(), " is not kept for ", act.target(), " any more; push that archive and roll it out"));
+  return Refused(absl::StrCat(act.sha256(), " is no longer stored for ", act.target(),
+                              " on this node; push that archive and roll it out"));
 }
 
 v1::ActionResult StageArchive(const v1::StageArchive& act, Fetcher& fetcher, WriteCall write,
@@ -121,7 +121,7 @@ absl::Status CheckMoment(const v1::SwitchArchive& act, const UnitStateReader& un
   const absl::StatusOr<std::string> state = unit_state(act.unit());
   if (!state.ok()) {
     return absl::UnavailableError(
-        absl::StrCat("it is unknown whether ", act.unit(), " is running: ", state.status().message()));
+        absl::StrCat("cannot find out whether ", act.unit(), " is running: ", state.status().message()));
   }
   if (*state != "inactive" && *state != "failed") {
     return absl::FailedPreconditionError(

@@ -100,7 +100,7 @@ Fetcher::StreamEnd Fetcher::ReadStream(Progress& progress) {
   bool first = true;
   while (end.local.ok() && stream->Read(&response)) {
     if (first && response.size() != progress.size) {
-      end.local = absl::FailedPreconditionError(absl::StrCat("the coordinator's content of SHA-256 ", progress.sha256,
+      end.local = absl::FailedPreconditionError(absl::StrCat("the coordinator's file with SHA-256 ", progress.sha256,
                                                              " has ", response.size(), " bytes, not ", progress.size));
     }
     if (first) {

@@ -158,8 +158,9 @@ absl::Status KeptDirectory::CheckNotShared(const std::string& operation, const s
   if (error) return DiskProblem("list", path_, error.value());
   if (others.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(
-      fs::path(target_).parent_path().string(), " is one directory for ", node, " and ", absl::StrJoin(others, ", "),
-      ", so an archive for one node would be deployed on all at once; give each node a directory of its own"));
+      fs::path(target_).parent_path().string(), " is a directory shared by ", node, " and ",
+      absl::StrJoin(others, ", "),
+      ", so an archive for one node would be deployed on all of them at once; give each node a directory of its own"));
 }
 
 absl::Status KeptDirectory::CheckRoom(uint64_t bytes, absl::string_view what_for) const {

@@ -57,7 +57,8 @@ absl::Status InWorkDirectory(int parent, const KeptDirectory& kept, absl::Functi
   if (!work.ok()) return work.status();
   struct stat about = {};
   if (fstat(work->get(), &about) < 0 || (about.st_mode & 0077) != 0) {
-    return absl::FailedPreconditionError(absl::StrCat(RealPathOf(work->get()), " is open to other users; remove it"));
+    return absl::FailedPreconditionError(
+        absl::StrCat(RealPathOf(work->get()), " is accessible to other users; remove it"));
   }
   absl::Status status = RemoveWorkItem(work->get());
   if (status.ok()) status = use(work->get());
@@ -96,8 +97,9 @@ bool MayHaveNewData(const fs::path& tree, absl::Time since) {
 absl::Status TreeInWebapps(const std::string& target) {
   return absl::FailedPreconditionError(
       absl::StrCat(target,
-                   " is in webapps, where the server would deploy every kept tree as well; roll the folder out as a "
-                   "configuration, or move it behind a link elsewhere and name that link in a context file"));
+                   " is in webapps, where the server would also deploy every earlier release that is kept. Either roll "
+                   "the directory out as a configuration, or move it out of webapps and refer to it in a context file "
+                   "through a symbolic link"));
 }
 
 // Returns 0 if there is no such file.
@@ -179,8 +181,8 @@ absl::Status LinkedRelease::ReadLink() {
     if (target_.parent_path().filename() == "webapps") return TreeInWebapps(target);
     return absl::FailedPreconditionError(
         absl::StrCat(target,
-                     " is a directory, and a tree is deployed by switching a link; rename the directory on each node, "
-                     "and make ",
+                     " is a directory, but a release of kind 'tree' is deployed by switching a symbolic link; rename "
+                     "the directory on each node, and make ",
                      target, " a symbolic link to it"));
   }
   absl::StatusOr<UniqueFd> opened = OpenGuardedFile(parent_, target);
@@ -275,8 +277,9 @@ absl::StatusOr<UniqueFd> LinkedRelease::OpenReleaseDirectory() const {
       OpenGuardedDirectory(is_tree_ ? target_ / ".." : (of_link / fs::path(link_text_)).parent_path());
   const bool is_chosen_by_root = parent_.others == nullptr && named.ok() && RealPathOf(named->fd.get()) == path;
   if (!is_chosen_by_root && !IsInFolders(path, {of_link}) && !IsInFolders(path, places_.archives_below)) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        target_.string(), " leads into ", path, ", and users other than root can change its target", HowToAllow(path)));
+    return absl::FailedPreconditionError(absl::StrCat(target_.string(), " is a link into ", path,
+                                                      ", and users other than root can change where the link points",
+                                                      HowToAllow(path)));
   }
   absl::StatusOr<GuardedDirectory> directory = OpenGuardedDirectory(path);
   if (!directory.ok()) return directory.status();

@@ -62,7 +62,8 @@ absl::Status CopyLinksBelow(int directory, const fs::path& top, const fs::path& 
     const fs::path text = fs::read_symlink(entry, no_link);
     if (no_link || !IsSiteLink(top, path, text)) continue;
     if (const int error = CreateLink(tree, path, text); error != 0) {
-      return DiskProblem("give the new tree the link", absl::CHexEscape((top / path).string()), error);
+      return DiskProblem("recreate, in the new release, the symbolic link", absl::CHexEscape((top / path).string()),
+                         error);
     }
   }
   return unlisted ? DiskProblem("list", absl::CHexEscape((top / below).string()), unlisted.value()) : absl::OkStatus();

@@ -91,7 +91,7 @@ v1::ActionResult Stage(const v1::StageArchive& act, const Source& source) {
     if (source.coordinators.size() > 1) arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 3'000);
     stubs.push_back(v1::FetchService::NewStub(grpc::CreateCustomChannel(coordinator, *credentials, arguments)));
   }
-  if (setpriority(PRIO_PROCESS, 0, kNiceness) < 0) return Refused("cannot lower its own priority");
+  if (setpriority(PRIO_PROCESS, 0, kNiceness) < 0) return Refused("cannot lower the process priority");
   Fetcher fetcher(std::move(stubs), SystemClock(), [](absl::Duration pause) { absl::SleepFor(pause); },
                   {.bytes_per_second = act.bytes_per_second()});
   if (IsConfigurationPart(act)) return StageConfiguration(act, fetcher, source.places);
@@ -166,7 +166,7 @@ int main(int argc, char** argv) {
     command->add_option("--place-node", *place.mutable_node(), "value of ${node}");
     command->add_option("--place-address", *place.mutable_address(), "value of ${address}");
     command->add_option("--configuration-below", source.places.configuration_below,
-                        "directory in which even files that root executes may be changed");
+                        "directory in which a rollout may also change files that root executes");
   };
   const auto about = [&](CLI::App* command) {
     command->add_option("--target", target, "the archive that is deployed, or a link to it")->required();
@@ -185,7 +185,8 @@ int main(int argc, char** argv) {
   staging->add_flag_callback("--only-compare", [&stage] { stage.set_only_compare(true); },
                              "only show what a configuration would change");
   staging->add_option("--operation", source.operation, "operation that the archive is staged for");
-  staging->add_option("--archives-below", source.places.archives_below, "path at or below which releases may be put");
+  staging->add_option("--archives-below", source.places.archives_below,
+                      "path (including subdirectories) where releases may be deployed");
   staging->add_flag_callback(
       "--described-earlier", [&stage] { stage.set_described_earlier(true); },
       "allow replacing an existing archive at any path");
@@ -205,7 +206,7 @@ int main(int argc, char** argv) {
       "SHA256[:KIND]=TARGET of another part of the release; may be repeated");
   configures(switching);
   CLI::App* const settling =
-      app.add_subcommand("settle", "complete an interrupted switch; run before a unit starts");
+      app.add_subcommand("settle", "complete an interrupted deployment; run before a unit starts");
   settling->add_option("--state", source.places.state_dir, "the agent's state directory");
   CLI::App* const previewing =
       app.add_subcommand("preview", "run a command against a preview of a directory")->group("");

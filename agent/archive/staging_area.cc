@@ -204,7 +204,7 @@ absl::Status StagingArea::Copy(int from, const std::string& sha256, const WriteC
 absl::Status StagingArea::Fill(PartFile& part, int from, uint64_t size) const {
   if (absl::Status cut = part.Truncate(0); !cut.ok()) return cut;
   if (part.Share(from)) return part.size() == size ? absl::OkStatus() : BeingChanged();
-  if (absl::Status room = kept_->CheckRoom(size, " to keep the deployed archive"); !room.ok()) return room;
+  if (absl::Status room = kept_->CheckRoom(size, " to keep a copy of the deployed archive"); !room.ok()) return room;
   while (part.size() < size) {
     const absl::StatusOr<std::string> piece = ReadAt(from, target_, part.size(), kCopiedAtOnce);
     if (!piece.ok()) return piece.status();

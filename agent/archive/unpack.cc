@@ -136,7 +136,7 @@ absl::StatusOr<std::string> UnpackWithoutRoot(int archive, int directory) {
   const bool is_name =
       !ran.out.empty() && ran.out != ".." && !absl::StrContains(ran.out, '/') && !absl::StrContains(ran.out, '\0');
   if (is_name) return ran.out;
-  return absl::InternalError("the unpacking process did not name a directory");
+  return absl::InternalError("the unpacking process did not report a directory");
 }
 
 int RunUnpackCommand(const std::string& archive, const std::string& directory) {

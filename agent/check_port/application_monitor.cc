@@ -128,7 +128,8 @@ void ApplicationMonitor::OnPage(const HealthPageResult& result, Time started_at)
   }
   if (!failing_since_.has_value()) failing_since_ = started_at;
   if (started_at - *failing_since_ < kToleratedFailure) return;
-  SetServes(false, absl::StrCat("the health page does not answer as described (HTTP ", result.response.status, ")"));
+  SetServes(false,
+            absl::StrCat("the health page does not give the expected response (HTTP ", result.response.status, ")"));
 }
 
 void ApplicationMonitor::SetServes(bool serves, const std::string& reason) {

@@ -29,9 +29,11 @@ CheckResponse VerdictResponse(HealthPageResult::Kind kind) {
 void WarnOfTlsOnce(bool is_relayed) {
   static bool has_warned = false;
   if (std::exchange(has_warned, true)) return;
-  LogWarning(is_relayed ? "TLS is passed on to Jetty, which exposes all its pages at this port; switch the balancer's "
-                          "checks to plain HTTP, then remove the port's legacy file (see load-balancers.md)"
-                        : "a check over TLS was refused; switch the balancer's checks at this port to plain HTTP");
+  LogWarning(
+      is_relayed
+          ? "TLS connections are forwarded to Jetty, so all of Jetty's pages are exposed on this port; switch the load "
+            "balancer's checks to plain HTTP, then remove the port's legacy file (see load-balancers.md)"
+          : "a check over TLS was refused; switch the load balancer's checks on this port to plain HTTP");
 }
 
 }  // namespace

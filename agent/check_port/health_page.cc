@@ -121,7 +121,9 @@ HealthPage::HealthPage(boost::asio::io_context& io, CheckSettings settings)
   error_code error;
   tls_.use_certificate_chain(pem, error);
   if (!error) tls_.use_private_key(pem, boost::asio::ssl::context::pem, error);
-  if (error) LogWarning(absl::StrCat("cannot use health.client_certificate: ", error.message(), "; replace its file"));
+  if (error)
+    LogWarning(
+        absl::StrCat("cannot use health.client_certificate: ", error.message(), "; replace the certificate file"));
 }
 
 void HealthPage::Request(const std::function<void(const HealthPageResult&)>& done) {

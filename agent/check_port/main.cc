@@ -18,7 +18,7 @@ int main(int argc, char** argv) {
   const int count = sd_listen_fds(1);
   uint32_t port = 0;
   if (argc < 3 || argc > 4 || !absl::SimpleAtoi(argv[1], &port) || count <= 0) {
-    LogError("systemd starts this program; run systemctl enable --now jettyfleet-check@PORT.socket");
+    LogError("this program must be started by systemd; run systemctl enable --now jettyfleet-check@PORT.socket");
     return 2;
   }
   const std::optional<jettyfleet::TcpAddress> jetty = jettyfleet::ParseTcpAddress(argv[2]);

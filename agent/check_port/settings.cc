@@ -89,7 +89,7 @@ absl::StatusOr<CheckSettings> ParseCheckSettings(absl::string_view text) {
     std::string value;
     if (blank == line.npos || !absl::CUnescape(line.substr(blank + 1), &value) ||
         !SetCheckSetting(line.substr(0, blank), value, settings)) {
-      return absl::InvalidArgumentError(absl::StrCat("line ", number, " is not a key with a valid value"));
+      return absl::InvalidArgumentError(absl::StrCat("line ", number, " is not a valid setting"));
     }
   }
   if (settings.address.port == 0 || !IsOneWord(settings.method) || !IsOneWord(settings.target)) {

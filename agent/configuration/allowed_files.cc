@@ -171,11 +171,11 @@ absl::Status CheckAllowed(const UnitState& unit, const std::string& target, cons
     }
     return absl::OkStatus();
   }
-  const std::string allow = absl::StrCat("; to allow it on this node, add 'configuration-below = \"", target,
-                                         "\"' to /etc/jettyfleet/agent.conf");
+  const std::string allow = absl::StrCat("; to allow this path, add 'configuration-below = \"", target,
+                                         "\"' to /etc/jettyfleet/agent.conf on this node");
   if (unit.user.empty() || unit.user == "root" || unit.user == "0") {
     return NotAllowed(
-        absl::StrCat(unit.unit, " starts as root here, so root would execute what is in ", target, allow));
+        absl::StrCat(unit.unit, " starts as root on this node, so root would execute the contents of ", target, allow));
   }
   const std::string base = ApplicationBase(unit);
   const std::set<std::string> environment = EnvironmentFilesOf(unit);
@@ -196,7 +196,7 @@ absl::Status CheckAllowed(const UnitState& unit, const std::string& target, cons
         !base.empty() && std::any_of(places.begin(), places.end(),
                                      [&path](const std::string& place) { return IsAtOrBelow(path, place); });
     if (is_jettys) continue;
-    return NotAllowed(absl::StrCat(path, " is neither below the base of ", unit.unit, " (",
+    return NotAllowed(absl::StrCat(path, " is neither in the base directory of ", unit.unit, " (",
                                    base.empty() ? "the unit sets no jetty.base, JETTY_BASE or WorkingDirectory" : base,
                                    ") nor one of its environment files", allow));
   }

@@ -259,7 +259,8 @@ absl::Status TryConfiguration(const UnitState& unit, const std::string& target, 
   }
   if (!BelongsToBase(layout, target)) return absl::OkStatus();
   const std::string complaint = complaint_of(JettyTrial(layout));
-  return complaint.empty() ? absl::OkStatus() : Refusal(absl::StrCat("Jetty would not start with it: ", complaint));
+  return complaint.empty() ? absl::OkStatus()
+                           : Refusal(absl::StrCat("Jetty would not start with this configuration: ", complaint));
 }
 
 namespace {

@@ -73,7 +73,7 @@ absl::StatusOr<Fact> ParseServerLine(const std::vector<absl::string_view>& words
     if (words.size() > 1 && words[1] == AdminWord(state)) fact.set_admin_state(state);
   }
   if (!IsProxyName(words[0]) || fact.admin_state() == Fact::ADMIN_STATE_UNSPECIFIED) {
-    return absl::InvalidArgumentError("a line must begin with a server's name, and ready, drain or maint");
+    return absl::InvalidArgumentError("a line must begin with a server's name, followed by ready, drain or maint");
   }
   fact.set_server(std::string(words[0]));
   fact.set_connections_unknown(true);

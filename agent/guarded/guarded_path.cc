@@ -106,7 +106,7 @@ class Walk {
     if (const Others others = this->others(); others != nullptr) {
       return absl::FailedPreconditionError(absl::StrCat(path_, ": ", name, " is a symbolic link that ", NameOf(*others),
                                                         " can replace, so it is not followed; give the path that it ",
-                                                        "leads to"));
+                                                        "points to"));
     }
     char target[PATH_MAX];
     const ssize_t length = readlinkat(at_.get(), name.c_str(), target, sizeof target);
@@ -138,7 +138,8 @@ absl::StatusOr<UniqueFd> OpenFor(const Others& others, int directory, const std:
   const int error = errno;
   if (others == nullptr || (error != EACCES && error != EPERM)) return PathProblem(shown, error);
   return absl::PermissionDeniedError(
-      absl::StrCat(shown, ": ", NameOf(*others), " can replace this file but is not allowed to read it"));
+      absl::StrCat(shown, ": ", NameOf(*others),
+                   " can replace this file but is not allowed to read it, so the agent does not read it either"));
 }
 
 }  // namespace

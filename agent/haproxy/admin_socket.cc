@@ -26,7 +26,7 @@ constexpr std::size_t kCommandLimitBytes = 4096;
 absl::Status CheckCommand(const std::string& command) {
   if (command.empty() || command.size() > kCommandLimitBytes) {
     return absl::InvalidArgumentError(
-        absl::StrCat("a HAProxy command of ", command.size(), " bytes; 1 to ", kCommandLimitBytes, " are allowed"));
+        absl::StrCat("the HAProxy command has ", command.size(), " bytes; 1 to ", kCommandLimitBytes, " are allowed"));
   }
   const bool plain =
       std::none_of(command.begin(), command.end(), [](char c) { return absl::ascii_iscntrl(c) || c == ';'; });

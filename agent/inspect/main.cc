@@ -107,13 +107,13 @@ int main(int argc, char** argv) {
   EvidenceOrder evidence;
   app.add_option("--evidence", evidence.unit, "unresponsive unit to collect diagnostics for, without .service");
   app.add_option("--why", evidence.why, "the observed symptom, with --evidence");
-  app.add_option("--port", evidence.port, "the port that its serving JVM holds, with --evidence");
+  app.add_option("--port", evidence.port, "with --evidence: the port that the unit's JVM listens on");
   CLI11_PARSE(app, argc, argv);
   std::signal(SIGPIPE, SIG_IGN);
   if (evidence.unit.empty() && sweep == !request.empty()) return Fail("give --request FILE, --sweep or --evidence UNIT");
   std::error_code unknown;
   const std::string self = std::filesystem::read_symlink("/proc/self/exe", unknown).string();
-  if (unknown) return Fail("cannot find out its own path");
+  if (unknown) return Fail("cannot determine the path of this program");
   options.sweep_command = {self, "--state", options.state_dir, "--node", options.node, "--sweep"};
   if (!evidence.unit.empty()) {
     evidence.state_dir = options.state_dir;

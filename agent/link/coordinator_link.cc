@@ -205,7 +205,7 @@ void CoordinatorLink::Restart(const std::string& why) {
 void CoordinatorLink::OnRead(Stream* stream, v1::CoordinatorMessage message) {
   if (stream != stream_.get()) return;
   if (message.has_welcome()) {
-    if (welcomed_) return Restart("a second welcome on one stream");
+    if (welcomed_) return Restart("the coordinator sent a second welcome message on the same stream");
     welcomed_ = true;
     backoff_ = options_.first_backoff;
     dials_ = 0;

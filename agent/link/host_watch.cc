@@ -58,7 +58,7 @@ absl::Status Watch(int fd) {
 absl::Status WatchHostOf(absl::string_view peer) {
   const std::string address = AddressOfPeer(peer);
   const std::string wanted = absl::StrCat(address, peer.substr(std::min(peer.rfind(':'), peer.size())));
-  absl::Status done = absl::NotFoundError(absl::StrCat("no connection of this process goes to ", peer));
+  absl::Status done = absl::NotFoundError(absl::StrCat("this process has no connection to ", peer));
   if (address.empty()) return done;
   // gRPC does not give away its sockets.
   for (const std::filesystem::path& entry : PathsIn("/proc/self/fd")) {

@@ -25,16 +25,16 @@ std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::W
   const absl::Duration longest_silence = std::max(2 * notices_within, kShortestWaitForCheck);
   if (now - std::max(state.asked_at, state.changed_at) > longest_silence) {
     return {Fact::SERVER_STATE_NOT_CHECKED,
-            absl::StrCat("but no load balancer has asked it for ", absl::FormatDuration(longest_silence),
-                         ", so closing it would drain nothing; point the load balancer's checks at port ",
+            absl::StrCat("but no load balancer has checked it for ", absl::FormatDuration(longest_silence),
+                         ", so closing the port would not drain the node. Point the load balancer's checks at port ",
                          watched.check_port(),
-                         ", allow that port in the firewall, and compare notices_within with their interval")};
+                         ", allow that port in the firewall, and compare notices_within with the check interval")};
   }
   if (!state.own_request_error.has_value() || state.asked_at < state.changed_at ||
       now - state.changed_at < notices_within) {
     return {Fact::SERVER_STATE_AWAITS_CHECK, "but the load balancer may not have noticed yet"};
   }
-  return {Fact::SERVER_STATE_ENABLED, "and it is being checked"};
+  return {Fact::SERVER_STATE_ENABLED, "and is receiving health checks"};
 }
 
 }  // namespace

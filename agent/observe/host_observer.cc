@@ -219,7 +219,7 @@ absl::StatusOr<std::unique_ptr<ApplicationClient>> HostObserver::OpenApplication
   if (found == resources_.end() || found->second.health_port() == 0) {
     return absl::FailedPreconditionError(
         absl::StrCat("this agent has no health port for resource ", test.resource(),
-                     "; apply a description that has it, and try again"));
+                     "; apply a description that includes this resource, and try again"));
   }
   ProbeRequest health = HealthRequestOf(found->second);
   health.addresses = SurroundingsOf(test.resource()).addresses;

@@ -178,7 +178,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
       const bool taken = UseClientCertificate(stream_.session(), certificate_pem_);
       ERR_clear_error();
       if (!taken)
-        return GiveUp(absl::StrCat(certificate_file_, ": must hold a certificate and its own key, both as PEM"));
+        return GiveUp(
+            absl::StrCat(certificate_file_, ": must hold a certificate and its private key, both in PEM format"));
     }
     stream_.Handshake(HostName(),
                       [self = shared_from_this()](const beast::error_code& failed) { self->OnHandshake(failed); });

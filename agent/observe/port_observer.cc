@@ -64,7 +64,7 @@ void PortObserver::WatchEvents() {
     events_fd_ = *std::move(fd);
     const int added = sd_event_add_io(loop_.event(), events_.place(), events_fd_.get(), EPOLLIN, &OnDestroyed, this);
     if (added < 0) {
-      LogWarning("closed ports will be noticed later than usual: the event loop takes no more descriptors");
+      LogWarning("closed ports will be noticed later than usual: the event loop cannot watch more file descriptors");
     }
   }
   std::set<uint16_t> ports;

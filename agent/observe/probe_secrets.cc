@@ -34,7 +34,7 @@ absl::StatusOr<std::string> ReadSecret(const SecretKind& kind, const std::string
   }
   struct stat file = {};
   if (stat(path.c_str(), &file) != 0 || (file.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
-    return absl::FailedPreconditionError(absl::StrCat(path, ": others can read it; run chmod 600 ", path));
+    return absl::FailedPreconditionError(absl::StrCat(path, ": other users can read this file; run chmod 600 ", path));
   }
   return text;
 }

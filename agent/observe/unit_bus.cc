@@ -267,7 +267,7 @@ void UnitBus::Lose(const std::string& why) {
   lose_.reset();
   bus_ = sd_bus_close_unref(bus_);
   if (!complained_) {
-    LogWarning(absl::StrCat("systemd cannot be reached, so its units are unknown: ", why));
+    LogWarning(absl::StrCat("systemd cannot be reached, so the state of the units is unknown: ", why));
     complained_ = true;
   }
   reconnect_ = loop_.After(

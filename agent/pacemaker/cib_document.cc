@@ -139,7 +139,7 @@ absl::StatusOr<CibDocument> CibDocument::Parse(const std::string& xml) {
     document = std::move(configuration);
   }
   if (!document->child("configuration")) {
-    return absl::InvalidArgumentError("the CIB as printed has no <configuration>");
+    return absl::InvalidArgumentError("the CIB has no <configuration> element");
   }
   CibDocument cib;
   cib.document_ = std::move(document);

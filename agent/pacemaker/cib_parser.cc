@@ -186,7 +186,8 @@ absl::StatusOr<v1::CibFact> ParseCib(const std::string& xml) {
   if (const absl::Status loaded = LoadToolXml("cibadmin", xml, &document); !loaded.ok()) return loaded;
   const pugi::xml_node cib = document.child("cib");
   const pugi::xml_node configuration = cib.child("configuration");
-  if (!configuration) return absl::InvalidArgumentError("cibadmin printed XML without a cib and its configuration");
+  if (!configuration)
+    return absl::InvalidArgumentError("cibadmin printed XML without the <cib> and <configuration> elements");
   // What is ours is read where it is also acted on, so that both see the same.
   std::ostringstream text;
   configuration.print(text, "", pugi::format_raw);

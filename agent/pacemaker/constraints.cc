@@ -147,7 +147,8 @@ absl::StatusOr<std::vector<v1::ConstraintFact>> ParseConstraints(const std::stri
   pugi::xml_document document;
   if (const absl::Status loaded = LoadToolXml("cibadmin", xml, &document); !loaded.ok()) return loaded;
   const pugi::xml_node configuration = document.child("cib").child("configuration");
-  if (!configuration) return absl::InvalidArgumentError("cibadmin printed XML without a cib and its configuration");
+  if (!configuration)
+    return absl::InvalidArgumentError("cibadmin printed XML without the <cib> and <configuration> elements");
   std::vector<v1::ConstraintFact> facts;
   for (const pugi::xml_node& constraint : configuration.child("constraints").children()) {
     if (facts.size() >= kMaxConstraints) break;

@@ -41,7 +41,7 @@ void AddNode(const pugi::xml_node& xml, v1::ClusterFact* fact) {
 
 absl::Status TooManyClusterFacts() {
   return absl::ResourceExhaustedError(
-      absl::StrCat("crm_mon printed more than ", kLargestClusterFactBytes, " bytes of facts"));
+      absl::StrCat("crm_mon printed more than ", kLargestClusterFactBytes, " bytes of cluster status"));
 }
 
 // Returns the bytes that the instance takes.
@@ -118,7 +118,8 @@ absl::StatusOr<v1::ClusterFact> ParseCrmMon(const std::string& xml) {
   if (const absl::Status loaded = LoadToolXml("crm_mon", xml, &document); !loaded.ok()) return loaded;
   const pugi::xml_node result = document.child("pacemaker-result");
   const pugi::xml_attribute code = result.child("status").attribute("code");
-  if (!result || !code) return absl::InvalidArgumentError("crm_mon printed XML without a pacemaker-result and status");
+  if (!result || !code)
+    return absl::InvalidArgumentError("crm_mon printed XML without the <pacemaker-result> and <status> elements");
   int status = 0;
   if (!absl::SimpleAtoi(code.value(), &status)) {
     return absl::InvalidArgumentError("crm_mon printed XML whose status code is not a number");
@@ -178,7 +179,8 @@ absl::StatusOr<std::vector<v1::FailCountFact>> ParseFailCounts(const std::string
   if (const absl::Status loaded = LoadToolXml("crm_mon", xml, &document); !loaded.ok()) return loaded;
   const pugi::xml_node result = document.child("pacemaker-result");
   const pugi::xml_attribute code = result.child("status").attribute("code");
-  if (!code) return absl::InvalidArgumentError("crm_mon printed XML without a pacemaker-result and status");
+  if (!code)
+    return absl::InvalidArgumentError("crm_mon printed XML without the <pacemaker-result> and <status> elements");
   if (code.as_int() != 0) {
     return absl::InvalidArgumentError(absl::StrCat("crm_mon: ", result.child("status").attribute("message").value()));
   }
@@ -236,7 +238,7 @@ v1::QuorumFact ParseQuorumtool(int exit_code, const std::string& text) {
   if (exited == v1::ANSWER_UNSPECIFIED || exited != printed) {
     fact.set_error(absl::StrCat("corosync-quorumtool exited with ", exit_code, " and printed ",
                                 printed == v1::ANSWER_UNSPECIFIED
-                                    ? "nothing clear about quorum"
+                                    ? "no recognisable quorum state"
                                     : (printed == v1::ANSWER_YES ? "Quorate: Yes" : "Quorate: No")));
     return fact;
   }

@@ -120,7 +120,7 @@ absl::StatusOr<std::vector<Listener>> ParseDiagMessages(absl::string_view datagr
     }
     if (header.nlmsg_type == NLMSG_ERROR) {
       int error = 0;  // the first member of an nlmsgerr, negative
-      if (payload.size() < sizeof error) return absl::InvalidArgumentError("sock_diag: an error is cut short");
+      if (payload.size() < sizeof error) return absl::InvalidArgumentError("sock_diag: truncated error message");
       memcpy(&error, payload.data(), sizeof error);
       // -INT_MIN is no int.
       return absl::UnavailableError(absl::StrCat("sock_diag: ", strerror(error == INT_MIN ? EIO : -error)));
@@ -132,7 +132,7 @@ absl::StatusOr<std::vector<Listener>> ParseDiagMessages(absl::string_view datagr
     const uint16_t port = ntohs(wanted != nullptr && wanted->here ? message.id.idiag_sport : message.id.idiag_dport);
     if (wanted == nullptr ? port != 0 : !wanted->ports.contains(port)) continue;
     if (message.idiag_family != AF_INET && message.idiag_family != AF_INET6) {
-      return absl::InvalidArgumentError(absl::StrCat("sock_diag: a socket of address family ", message.idiag_family));
+      return absl::InvalidArgumentError(absl::StrCat("sock_diag: unexpected address family ", message.idiag_family));
     }
     // Attributes are aligned in the kernel's buffer; a copy keeps them so whatever we were given.
     const std::string attributes(payload.substr(sizeof message));

@@ -26,7 +26,7 @@ def _members_file(backend: str) -> str:
         setting = re.fullmatch(r"server-root\s*=\s*(/[^\0\n]*)",
                                re.sub(r"(?m)^\s*#.*", "", driver_files.read_protected(SETTINGS)).strip())
         if not setting:
-            raise DriverError(f"{SETTINGS}: expected the one setting 'server-root = /PATH'")
+            raise DriverError(f"{SETTINGS}: the only setting allowed is 'server-root = /PATH'")
         roots = [setting[1]]
     for root in roots:
         if os.path.exists(path := f"{root}/jettyfleet/{backend}.members"):

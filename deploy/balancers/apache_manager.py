@@ -88,7 +88,7 @@ class Manager:
             answer = self._exchange(request)
         except OSError as error:
             raise DriverError(f"Apache does not answer at {self._address} ({error.strerror or error}); check that it "
-                              f"runs and includes {self._path}") from error
+                              f"is running and that its configuration includes {self._path}") from error
         status = answer.partition("\r")[0]
         if status.split()[1:2] != ["200"] or "Balancer Manager" not in answer:
             raise DriverError(f"http://{self._address}{PAGE} answers '{status[:80]}' without the balancer-manager's "

@@ -20,7 +20,7 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: "a lease on {{ $labels.cluster }} has expired but is still active; run 'jettyfleet restore {{ $labels.cluster }}'"
+          summary: "a lease on {{ $labels.cluster }} has expired, but its change has not been undone; run 'jettyfleet restore {{ $labels.cluster }}'"
       - alert: JettyfleetAgentAway
         expr: jettyfleet_agent_connected == 0 unless on (cluster, node) jettyfleet_node_held_out == 1
         for: 10m

@@ -115,9 +115,9 @@ TEST_F(JoinTest, TheWrongHostChangesNothing) {
     EXPECT_THAT(std::string(status.message()), HasSubstr(why));
     EXPECT_FALSE(std::filesystem::exists(pki_)) << why;
   };
-  refused(Run(HostFileFor(Role::kAgent, "node-02")), "the cluster calls this host node-01");
+  refused(Run(HostFileFor(Role::kAgent, "node-02")), "this host's Pacemaker node name is node-01");
   refused(Run(HostFileFor(Role::kAgent, "node-01"), "node-07", "blue"), "is for node node-07");
-  refused(Run(HostFileFor(Role::kOperator, "alice")), "it is for operator alice");
+  refused(Run(HostFileFor(Role::kOperator, "alice")), "the certificate in this file is for operator alice");
   refused(Run(directory_ / "nothing"), "nothing");
   runner_.answers["crm_node"] = ScriptedRunner::Exit(102, "", "crm_node: Connection to cluster failed\n");
   runner_.answers["uname"] = ScriptedRunner::Exit(0, "node-02\n");

@@ -190,7 +190,7 @@ std::vector<std::string> ListCommand() {
 absl::StatusOr<std::vector<std::string>> ParseUnits(const CommandResult& listed) {
   if (!listed.Worked()) {
     return absl::UnavailableError(
-        absl::StrCat("cannot see which timers are loaded: systemctl list-units: ", WhyItFailed(listed)));
+        absl::StrCat("cannot list the loaded timers: systemctl list-units: ", WhyItFailed(listed)));
   }
   std::vector<std::string> units;
   for (const absl::string_view line : absl::StrSplit(listed.out, '\n', absl::SkipWhitespace())) {

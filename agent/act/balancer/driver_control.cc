@@ -68,9 +68,10 @@ Task<absl::Status> DriverControl::Set(AdminState state) {
   if (!set.ok()) co_return set;
   const absl::StatusOr<LbServerState> after = co_await Read();
   if (!after.ok() || has_state(after)) co_return after.status();
-  co_return absl::FailedPreconditionError(absl::StrCat(
-      "driver ", DriverOf(backend_), " was asked to set ", server_, " to ", AdminWord(state),
-      ", but still lists it as ", AdminWord(after->admin), "; 'set' must wait until the change has taken effect"));
+  co_return absl::FailedPreconditionError(
+      absl::StrCat("driver ", DriverOf(backend_), " was asked to set ", server_, " to ", AdminWord(state),
+                   ", but still lists it as ", AdminWord(after->admin),
+                   "; the driver's 'set' command must wait until the change has taken effect"));
 }
 
 }  // namespace jettyfleet

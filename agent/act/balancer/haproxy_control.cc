@@ -10,7 +10,7 @@ namespace jettyfleet {
 
 std::string ExplainHaproxyAnswer(const std::string& answer) {
   const bool may_not = absl::StrContains(answer, "Permission denied");
-  return absl::StrCat(OneLine(answer), may_not ? "; add 'level admin' to its 'stats socket'" : "");
+  return absl::StrCat(OneLine(answer), may_not ? "; add 'level admin' to HAProxy's 'stats socket' line" : "");
 }
 
 Task<absl::Status> CheckHaproxyIsOneProcess(Tools& tools) {

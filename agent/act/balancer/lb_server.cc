@@ -122,7 +122,8 @@ Task<v1::ActionResult> MakeReady(Tools& tools, LeaseStore& leases, v1::SetLbServ
     co_return done;
   }
   co_return Refused(absl::StrCat(NameOf(act), " is in ", AdminWord(state->admin), ", and this host has no lease ",
-                                 act.lease_id(), " on it; it was set outside jettyfleet, and is left unchanged"));
+                                 act.lease_id(),
+                                 " for that server. The state was set outside jettyfleet and is left unchanged"));
 }
 
 bool AskedFor(const v1::LeaseRecord& record, uint32_t weight) {
@@ -218,7 +219,8 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
   const absl::Status armed =
       co_await ArmTimedLease(tools, leases, std::move(record), earlier, undo_command(act.lease_id()));
   if (!armed.ok()) co_return Refused(armed);
-  if (tools.clock().WallNow() >= end) co_return Refused("too late: the lease expired before the server could be set");
+  if (tools.clock().WallNow() >= end)
+    co_return Refused("too late: the lease expired before the server's state could be changed");
   const absl::Status set = co_await control->Set(act.state());
   if (!set.ok()) co_return ResultOf(set);
   if (act.closes_connections() && act.state() == v1::LbServerFact::ADMIN_STATE_MAINT) {
@@ -249,8 +251,9 @@ Task<v1::ActionResult> UndoServerLease(Tools& tools, LeaseStore& leases, v1::Lea
     const absl::Status set = co_await control->Set(v1::LbServerFact::ADMIN_STATE_READY);
     if (!set.ok()) co_return ResultOf(set);
   } else {
-    theirs = absl::StrCat(target, " is in ", AdminWord(state->admin), ", which lease ", record.lease().id(),
-                          " did not set; it was set outside jettyfleet, and is left unchanged. The lease has ended");
+    theirs = absl::StrCat(
+        target, " is in ", AdminWord(state->admin), ", which lease ", record.lease().id(),
+        " did not set. The server was changed outside jettyfleet and is left unchanged. The lease has ended");
   }
   if (until_checked && state.ok() && theirs.empty()) {
     const AdminState ready = v1::LbServerFact::ADMIN_STATE_READY;
@@ -269,8 +272,9 @@ Task<v1::ActionResult> SetLbWeight(Tools& tools, LeaseStore& leases, UndoCommand
     const v1::LeaseRecord* const record = leases.Find(act.lease_id());
     if (record == nullptr) co_return Done();  // its timer was first
     if (record->lease().kind() != kLbWeightLease || record->lease().target() != NameOf(act)) {
-      co_return Refused(absl::StrCat("lease ", act.lease_id(), " is ", record->lease().kind(), " of ",
-                                     record->lease().target(), ", not of the weight of ", NameOf(act)));
+      co_return Refused(absl::StrCat("lease ", act.lease_id(), " is of kind ", record->lease().kind(),
+                                     " and applies to ", record->lease().target(), ", not to the weight of ",
+                                     NameOf(act)));
     }
     co_return co_await UndoWeightLease(tools, leases, *record);
   }
@@ -311,8 +315,9 @@ Task<v1::ActionResult> UndoWeightLease(Tools& tools, LeaseStore& leases, v1::Lea
     const absl::Status set = co_await SetWeight(tools, record.backend(), record.server(), record.weight_before());
     if (!set.ok()) co_return ResultOf(set);
   } else if (state->weight != record.weight_before()) {
-    theirs = absl::StrCat(target, " has weight ", state->weight, ", which lease ", record.lease().id(),
-                          " did not set; it was set outside jettyfleet, and is left unchanged. The lease has ended");
+    theirs = absl::StrCat(
+        target, " has weight ", state->weight, ", which lease ", record.lease().id(),
+        " did not set. The server was changed outside jettyfleet and is left unchanged. The lease has ended");
   }
   co_await EndTimedLease(tools, leases, record);
   if (!theirs.empty()) co_return Refused(theirs);

@@ -89,7 +89,8 @@ Task<v1::ActionResult> ReloadWatch::SetAgain(Tools& tools) {
     status.Update(released);
   }
   if (status.ok()) co_return Done();
-  LogWarning(absl::StrCat("HAProxy was reloaded, and its servers could not be set again: ", status.message()));
+  LogWarning(absl::StrCat("HAProxy was reloaded, and jettyfleet's changes to its servers could not be reapplied: ",
+                          status.message()));
   co_return Failed(status);
 }
 

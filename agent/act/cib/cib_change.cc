@@ -91,8 +91,9 @@ std::string CreateDifference(const v1::CreateResource& act, const Primitive& fou
 CibChange Change(const v1::CreateResource& act, const CibDocument& cib) {
   const std::optional<Primitive> found = cib.FindPrimitive(act.name());
   if (!found.has_value()) {
-    return cib.HasResource(act.name()) ? Impossible(absl::StrCat("the cluster has something else named ", act.name()))
-                                       : Needed(absl::StrCat(act.name(), " was not created"));
+    return cib.HasResource(act.name())
+               ? Impossible(absl::StrCat("the CIB already contains another object named ", act.name()))
+               : Needed(absl::StrCat(act.name(), " was not created"));
   }
   const std::string difference = CreateDifference(act, *found, cib);
   return difference.empty()
@@ -255,7 +256,7 @@ CibChange ChangeFor(const v1::Action& action, const CibDocument& cib) {
     case v1::Action::kRemoveLocation:
       return Change(action.remove_location(), cib);
     default:
-      return Needed("it leaves no trace in the CIB");
+      return Needed("the CIB does not show whether this action has been done");
   }
 }
 

@@ -135,7 +135,7 @@ Task<v1::ActionResult> DisableUnit(Cib& cib, std::string operation_id, v1::Disab
   at_boot = ReadAtBoot(units, asked);
   if (at_boot.known && at_boot.enabled.empty()) co_return Done();
   const std::string found = at_boot.known ? absl::StrCat(absl::StrJoin(at_boot.enabled, " and "), " still enabled")
-                                          : absl::StrCat("cannot determine the result for ", service);
+                                          : absl::StrCat("cannot verify that start at boot is disabled for ", service);
   co_return WithoutEffect(absl::StrCat(found, ": systemctl"), acted);
 }
 

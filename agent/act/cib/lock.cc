@@ -39,7 +39,8 @@ v1::ActionResult AnswerHeld(const v1::CibEntryFact& lock, const std::string& hol
   if (lock.holder() != holder || lock.operation_id() != operation_id) return HeldByAnother(lock);
   if (lock.has_ends_at()) return DoneUntil(FromProto(lock.ends_at()));
   return Failed(
-      "jettyfleet's lock is in the CIB without a readable expiry; remove it as section 1 of /usr/share/doc/jettyfleet*/runbook.md shows");
+      "jettyfleet's lock in the CIB has no readable expiry time; to remove the lock, follow section 1 of "
+      "/usr/share/doc/jettyfleet*/runbook.md");
 }
 
 bool IsOver(const v1::CibEntryFact& lock, absl::Time now) {

@@ -92,7 +92,7 @@ std::vector<std::string> AttributeCommand(const std::string& node, const std::st
 std::string WhoWouldBeStopped(const CommandResult& crm_mon, const std::string& clone, const Standing& after) {
   if (!after.has_rule) return "";
   if (!crm_mon.Worked()) {
-    return absl::StrCat("cannot see where instances run: crm_mon: ", WhyItFailed(crm_mon));
+    return absl::StrCat("cannot find out where instances run: crm_mon: ", WhyItFailed(crm_mon));
   }
   const absl::StatusOr<v1::ClusterFact> fact = ParseCrmMon(crm_mon.out);
   if (!fact.ok()) return absl::StrCat("cannot find out where instances run: ", fact.status().message());
@@ -100,7 +100,8 @@ std::string WhoWouldBeStopped(const CommandResult& crm_mon, const std::string& c
     if (instance.clone() != clone || instance.role() == "Stopped") continue;
     for (const std::string& node : instance.nodes()) {
       if (after.MayServe(node)) continue;
-      return absl::StrCat("an instance of ", clone, " runs on ", node, ", which would no longer be allowed to serve");
+      return absl::StrCat("an instance of ", clone, " runs on ", node,
+                          " and would be stopped, because that node's release would no longer be allowed");
     }
   }
   return "";
@@ -174,18 +175,22 @@ Task<v1::ActionResult> TryToMark(Cib& cib, std::string operation_id, v1::MarkRel
   const CommandResult changed = co_await ChangeMarks(cib, act.mark(), before, after);
   document = co_await cib.Read();
   if (!document.ok()) {
-    co_return WithoutEffect(absl::StrCat("cannot find out which release may serve: ", document.status().message()),
-                            changed);
+    co_return WithoutEffect(
+        absl::StrCat("cannot read from the CIB which releases are allowed to run: ", document.status().message()),
+        changed);
   }
   const Standing now = StandingOf(*document, act.mark());
   if (SameRule(now, after) && now.releases == after.releases) co_return Done();
   *written_back = changed.Worked();
   if (*written_back) {
     co_return Failed(
-        "the release rule in the CIB differs from what was just written: a pcs command wrote back an older copy of the "
-        "configuration");
+        "the location rule that requires the release was overwritten just after it was set: a pcs command wrote back "
+        "an older copy of the configuration");
   }
-  co_return WithoutEffect("the release rule was not written as requested: cibadmin or crm_attribute", changed);
+  co_return WithoutEffect(
+      "the location rule that requires the release, or a node attribute that it tests, could not be written: cibadmin "
+      "or crm_attribute",
+      changed);
 }
 
 }  // namespace
@@ -208,13 +213,14 @@ Task<v1::ActionResult> RemoveReleaseRule(Cib& cib, v1::ReleaseRuleFact rule) {
   CommandResult done = co_await cib.Delete(absl::StrCat("//constraints/rsc_location[@id='", rule.mark(), "']"));
   absl::StatusOr<CibDocument> document = co_await cib.Read();
   if (!document.ok() || StandingOf(*document, rule.mark()).has_rule) {
-    co_return WithoutEffect(absl::StrCat("the rule ", rule.mark(), " is still there: cibadmin"), done);
+    co_return WithoutEffect(absl::StrCat("location rule ", rule.mark(), " is still in the CIB: cibadmin"), done);
   }
   for (const v1::NodeMark& node : rule.nodes()) {
     if (node.release().empty()) continue;
     done = co_await cib.tools().Run(AttributeCommand(node.node(), rule.mark(), ""));
     if (!done.Worked())
-      co_return WithoutEffect(absl::StrCat("the release attribute of ", node.node(), " is still there: crm_attribute"),
+      co_return WithoutEffect(absl::StrCat("the node attribute that records the release of ", node.node(),
+                                           " could not be removed: crm_attribute"),
                               done);
   }
   co_return Done();

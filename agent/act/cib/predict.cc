@@ -31,7 +31,7 @@ v1::Prediction Nothing() {
 CibChange Judge(const v1::Action& action, const absl::StatusOr<CibDocument>& document) {
   if (!document.ok()) return {CibChange::State::kImpossible, std::string(document.status().message())};
   if (PcsCommand(action, *document).empty()) {
-    return {CibChange::State::kImpossible, "it does not change the configuration"};
+    return {CibChange::State::kImpossible, "the step does not change the configuration"};
   }
   return ChangeFor(action, *document);
 }
@@ -92,11 +92,12 @@ Task<v1::ActionResult> PredictActions(Tools& tools, std::string scratch, v1::Pre
       continue;
     }
     if (action.has_cleanup_resource()) {
-      *prediction = Unknown("it changes the cluster's history, which cannot be tried on a copy");
+      *prediction =
+          Unknown("the step changes Pacemaker's operation history, which cannot be simulated on a copy of the CIB");
       continue;
     }
     if (!broken.empty()) {
-      *prediction = Unknown(absl::StrCat("an earlier step could not be tried: ", broken));
+      *prediction = Unknown(absl::StrCat("an earlier step could not be simulated: ", broken));
       continue;
     }
     const std::string text = ReadText(copy.now.path());

@@ -90,7 +90,8 @@ PcsArgv SingleCommand(const v1::RemedyStep& step) {
 absl::StatusOr<std::vector<PcsArgv>> RemedyCommands(const v1::RemedyStep& step, const std::string& cib) {
   if (step.kind() == v1::RemedyStep::KIND_MAKE_ORDER_OPTIONAL) return OptionalOrderCommands(step.target(), cib);
   const PcsArgv command = SingleCommand(step);
-  if (command.empty()) return absl::UnimplementedError("this agent knows no command for it; update the agent");
+  if (command.empty())
+    return absl::UnimplementedError("this agent does not support the requested change; update the agent");
   return std::vector<PcsArgv>{command};
 }
 

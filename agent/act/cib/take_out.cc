@@ -85,7 +85,7 @@ absl::Status RecordCibLease(LeaseStore& leases, const CibLease& lease, const Clo
   // A slow disk or a stopped machine: a rule written after its end would do nothing and look like success.
   if (clock.WallNow() < lease.end) return absl::OkStatus();
   if (const absl::Status removed = leases.Remove(lease.id); !removed.ok()) LogWarning(removed.message());
-  return absl::FailedPreconditionError("too late: the lease expired before it could be armed");
+  return absl::FailedPreconditionError("too late: the lease expired before it could take effect");
 }
 
 // The step after the act, by the CIB as it was read since: DONE only when it holds the element with its node and end.
@@ -103,11 +103,11 @@ v1::ActionResult JudgeCibLease(const absl::StatusOr<CibDocument>& cib, LeaseStor
   if (!entry.has_value()) {
     if (const absl::Status removed = leases.Remove(lease.id); !removed.ok()) LogWarning(removed.message());
     if (!worked) return WithoutEffect(tool, acted);
-    return Failed(absl::StrCat(tool, " reported success, but the CIB does not hold ", lease.id, "; ", kWrittenOver));
+    return Failed(absl::StrCat(tool, " reported success, but the CIB does not contain ", lease.id, "; ", kWrittenOver));
   }
   if (Holds(*entry, lease) && FromProto(entry->ends_at()) == lease.end) return DoneUntil(lease.end);
-  return Failed(absl::StrCat("after ", tool, " the CIB contains something else: ", Describe(*entry), ", not node ",
-                             lease.node, " until ", CibTime(lease.end)));
+  return Failed(absl::StrCat("after ", tool, " ran, the CIB contains an unexpected entry: ", Describe(*entry),
+                             ", not node ", lease.node, " until ", CibTime(lease.end)));
 }
 
 // An act whose rule is still to be written, or its answer.
@@ -184,14 +184,15 @@ Task<std::string> TransientStandby(Tools& tools, std::string node) {
   const CommandResult result = co_await tools.Run(TransientStandbyQuery(node));
   if (result.status.ok() && result.exit_code == kNothingFound) co_return std::string();
   if (!result.Worked()) {
-    co_return absl::StrCat("cannot find out whether ", node, " is in standby until its reboot: ", WhyItFailed(result));
+    co_return absl::StrCat("cannot find out whether ", node,
+                           " is in transient standby (until reboot): ", WhyItFailed(result));
   }
   if (result.out.find("value=\"off\"") != std::string::npos ||
       result.out.find("value=\"false\"") != std::string::npos) {
     co_return std::string();
   }
   co_return absl::StrCat("node ", node,
-                         " was put into standby until its reboot outside jettyfleet; it is left unchanged");
+                         " was put into transient standby (until reboot) outside jettyfleet; it is left unchanged");
 }
 
 std::string OtherStandbyOfOurs(const CibDocument& cib, const CibLease& lease, absl::Time now) {
@@ -275,7 +276,7 @@ Task<v1::ActionResult> StandbyNode(Cib& cib, LeaseStore& leases, std::string ope
   if (answer.has_value()) co_return *answer;
   const std::string set = act.renews() ? "" : document->ForeignStandby(act.node());
   if (!set.empty()) {
-    co_return Refused(absl::StrCat("node ", act.node(), " was put into standby outside jettyfleet (set ", set,
+    co_return Refused(absl::StrCat("node ", act.node(), " was put into standby outside jettyfleet (attribute set ", set,
                                    "); it is left unchanged"));
   }
   if (const std::string other = OtherStandbyOfOurs(*document, lease, now); !other.empty()) {

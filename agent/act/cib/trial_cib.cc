@@ -262,7 +262,7 @@ absl::StatusOr<std::string> CibAfter(const v1::Action& action, const std::string
   const pugi::xml_parse_result parsed = document.load_buffer(cib.data(), cib.size());
   const pugi::xml_node configuration = document.child("cib").child("configuration");
   if (!parsed || !configuration) return absl::InvalidArgumentError("crm_simulate wrote no CIB");
-  if (!Change(action, configuration)) return absl::UnimplementedError("pcs has to try it");
+  if (!Change(action, configuration)) return absl::UnimplementedError("this change can be simulated only with pcs");
   return TextOf(document);
 }
 

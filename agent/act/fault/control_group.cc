@@ -158,7 +158,7 @@ Task<absl::StatusOr<UnitCondition>> ReadRunningUnit(Tools& tools, std::string un
   if (!state.ok()) co_return state;
   if (state->active_state != "active" || state->control_group.empty()) {
     co_return absl::FailedPreconditionError(absl::StrCat(unit, ".service is ", OneLine(state->active_state),
-                                                         " on this host, so there is nothing to break"));
+                                                         " on this host, so the fault cannot be injected"));
   }
   co_return state;
 }

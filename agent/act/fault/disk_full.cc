@@ -45,7 +45,8 @@ std::string WhyNotFilled(const HostPaths& paths, const std::string& state_dir, c
   }
   if (!disk->is_local) return absl::StrCat(mount_point, " is not a local file system of a supported type (ext4, xfs)");
   if (disk->is_in_memory && disk->total_bytes > kMostInMemory) {
-    return absl::StrCat(mount_point, " is in memory, which other programs need");
+    return absl::StrCat(mount_point,
+                        " is an in-memory file system, and filling it would take memory that other programs need");
   }
   return "";
 }

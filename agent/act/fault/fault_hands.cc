@@ -58,7 +58,7 @@ Task<v1::ActionResult> PassFaultGate(FaultHands& hands, std::string unit, std::s
   }
   if (!unit.empty() && !document->RunsUnit(unit)) {
     co_return Refused(absl::StrCat("the cluster has no resource systemd:", unit,
-                                   "; jettyfleet breaks only units that the cluster runs"));
+                                   "; jettyfleet injects faults only into units that the cluster manages"));
   }
   if (!fenced.empty()) {
     if (document->NodeId(fenced).empty()) {
@@ -153,7 +153,7 @@ Task<absl::Status> CheckStartsAtBoot(Tools& tools) {
   // Its exit code says less than its words, one for each unit.
   const std::vector<std::string> words = absl::StrSplit(asked.out, absl::ByAnyChar(" \n"), absl::SkipEmpty());
   if (!asked.status.ok() || words.size() != 2) {
-    co_return Unknown("cannot see whether the cluster starts at boot: systemctl is-enabled", asked);
+    co_return Unknown("cannot find out whether the cluster starts at boot: systemctl is-enabled", asked);
   }
   // pacemaker.service starts Corosync, since it requires it.
   if (words[0] != "masked" && words[1] == "enabled") co_return absl::OkStatus();
@@ -207,9 +207,9 @@ Task<v1::ActionResult> BreakOnLease(FaultHands& hands, std::string unit, std::st
   if (broken.ok()) co_return DoneUntil(FromProto(armed->lease().ends_at()));
   const v1::ActionResult undone = co_await UndoFaultLease(hands.cib.tools(), hands.leases, hands.options.paths, *armed);
   const bool back = undone.outcome() == v1::ActionResult::OUTCOME_DONE;
-  const std::string what_of_it =
-      back ? std::string("the fault was undone")
-           : absl::StrCat("the fault could not be undone yet (", undone.message(), "); its timer will try again");
+  const std::string what_of_it = back ? std::string("the fault was undone")
+                                      : absl::StrCat("the fault could not be undone yet (", undone.message(),
+                                                     "); the lease's timer will try again");
   co_return ResultOf(absl::Status(broken.code(), absl::StrCat(broken.message(), "; ", what_of_it)));
 }
 

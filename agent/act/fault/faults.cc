@@ -179,7 +179,7 @@ Task<v1::ActionResult> AddInspectedMeans(Tools& tools, HostPaths paths, std::str
   v1::FaultMeans& told = *means.mutable_fault_means();
   if (inspected.inspection().resources_size() != 1) {
     const absl::Status unseen =
-        absl::UnavailableError(absl::StrCat("its files were not inspected: ", inspected.message()));
+        absl::UnavailableError(absl::StrCat("the application's files were not inspected: ", inspected.message()));
     TellMean(unseen, told.mutable_store());
     TellMean(unseen, told.mutable_disk());
     co_return means;

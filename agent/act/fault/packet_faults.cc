@@ -46,11 +46,12 @@ std::vector<std::string> PeersOf(const v1::PartitionNode& act) {
 std::string WhyNotThese(const std::vector<std::string>& peers, const ActorOptions& options) {
   const std::string coordinator =
       CanonicalAddress(options.coordinator_address ? options.coordinator_address() : std::string());
-  if (coordinator.empty()) return "the coordinator's address is not known, so it might be cut off as well";
+  if (coordinator.empty())
+    return "the coordinator's address is not known, so the fault might cut off the coordinator as well";
   const absl::StatusOr<std::set<std::string>> own = OwnAddresses();
   if (!own.ok()) return OneLine(absl::string_view(own.status().message()));
   for (const std::string& peer : peers) {
-    if (peer == coordinator) return absl::StrCat(peer, " is the coordinator's address too, and must stay open");
+    if (peer == coordinator) return absl::StrCat(peer, " is also the coordinator's address, so it must not be blocked");
     if (own->count(peer) > 0) return absl::StrCat(peer, " is this host's own address, not a peer's");
   }
   return "";
@@ -77,11 +78,12 @@ std::string ReadServers(const v1::BlockStore& act, const ActorOptions& options, 
     if (address.empty()) {
       return absl::StrCat("field stores: '", store.address().substr(0, 100), "' is not an IPv4 or IPv6 address");
     }
-    if (store.port() < 1 || store.port() > 65535) return absl::StrCat("field stores: there is no port ", store.port());
+    if (store.port() < 1 || store.port() > 65535) return absl::StrCat("field stores: invalid port ", store.port());
     const Server server(address, static_cast<uint16_t>(store.port()));
     if (std::count(std::begin(kNeverBlocked), std::end(kNeverBlocked), server.second) > 0) {
-      return absl::StrCat("port ", server.second,
-                          " is not a session store's port: the cluster or its administrator needs it");
+      return absl::StrCat(
+          "port ", server.second,
+          " cannot be blocked as a session store's port, because the cluster or its administrator needs that port");
     }
     for (const std::string& known : options.stager.coordinators) {
       if (address == coordinator && absl::EndsWith(known, absl::StrCat(":", server.second))) {
@@ -177,7 +179,7 @@ Task<absl::StatusOr<std::vector<v1::StoreEndpoint>>> FindStores(Tools& tools, v1
     if (!why.empty()) co_return absl::UnavailableError(absl::StrCat("the session store is unknown: ", OneLine(why)));
     const std::string& store = seen.sessions().store();
     co_return absl::FailedPreconditionError(
-        absl::StrCat("its sessions are not in a store that is reached over the network",
+        absl::StrCat("the application does not keep its sessions in a network session store",
                      store.empty() ? "" : absl::StrCat(" (", store, ")")));
   }
   std::vector<v1::StoreEndpoint> stores;

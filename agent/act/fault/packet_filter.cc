@@ -105,8 +105,8 @@ Task<absl::Status> RemoveTable(Tools& tools, std::string table) {
 
 Task<absl::StatusOr<std::vector<std::string>>> OurTables(Tools& tools) {
   const CommandResult listed = co_await tools.Run(ListTablesCommand());
-  if (absl::IsUnavailable(listed.status)) co_return absl::NotFoundError("this host has no nft");
-  const absl::Status status = StatusOf("cannot see which tables are active: nft list tables", listed);
+  if (absl::IsUnavailable(listed.status)) co_return absl::NotFoundError("nft is not installed on this host");
+  const absl::Status status = StatusOf("cannot list the nftables tables: nft list tables", listed);
   if (!status.ok()) co_return status;
   std::vector<std::string> ours;
   for (absl::string_view line : absl::StrSplit(listed.out, '\n')) {

@@ -48,7 +48,7 @@ absl::Status LeaseStore::Reload() {
   const std::vector<std::filesystem::path> paths = PathsIn(directory_, &error);
   if (error == std::errc::no_such_file_or_directory) {
     leases_.clear();
-    return absl::NotFoundError(absl::StrCat(directory_, " does not exist: this host has armed no lease"));
+    return absl::NotFoundError(absl::StrCat(directory_, " does not exist: no lease has been created on this host"));
   }
   if (error) return absl::UnavailableError(absl::StrCat("cannot read ", directory_, ": ", error.message()));
   absl::Status first_problem;

@@ -69,7 +69,7 @@ int main(int argc, char** argv) {
   app.add_option("--state", options.state_dir, "The agent's state directory");
   app.require_subcommand(1);
   CLI::App* const run = app.add_subcommand("run", "Resume the recorded task, if there is one");
-  CLI::App* const as_task = app.add_subcommand("task", "Start a task's program in place of this one");
+  CLI::App* const as_task = app.add_subcommand("task", "Replace this process with a task's program");
   as_task->add_option("name", task)->required();
   as_task->add_option("what", what)->required()->check(CLI::IsMember({"plan", "run"}));
   as_task->add_option("cluster", cluster, "For a plan: the cluster's name");

@@ -161,7 +161,8 @@ void MaintenanceRun::HoldUnits() const {
       held = ReplaceFile(absl::StrCat(directory, "/", kHoldDropIn),
                          absl::StrCat("[Unit]\nConditionPathExists=!", files_.HoldPath(), "\n"));
     }
-    if (!held.ok()) LogWarning(absl::StrCat(unit, " could not be blocked during the task: ", held.message()));
+    if (!held.ok())
+      LogWarning(absl::StrCat(unit, " could not be prevented from starting during the task: ", held.message()));
   }
 }
 
@@ -180,7 +181,7 @@ Task<bool> MaintenanceRun::StartTask() {
   record_.set_boot_id(options_.boot_id);
   *record_.mutable_started_at() = ToProto(clock_.WallNow());
   if (!Save()) {
-    std::string how = "it was not started, because its start could not be recorded; free disk space on this node";
+    std::string how = "the task was not started, because its start could not be recorded; free disk space on this node";
     co_return co_await EndTask(1, std::move(how));
   }
   const CommandResult started = co_await Call(StartTaskCommand(options_, fact().task()), kQuick);
@@ -197,7 +198,7 @@ Task<bool> MaintenanceRun::StartOrEnd() {
   }
   record_.set_ended_from_outside(true);
   std::string how = start_problem_.empty() ? "its unit, jettyfleet-task.service, was stopped manually"
-                                           : absl::StrCat("systemd could not start it: ", start_problem_);
+                                           : absl::StrCat("systemd could not start the task: ", start_problem_);
   co_return co_await EndTask(1, std::move(how));
 }
 
@@ -245,8 +246,8 @@ Task<bool> MaintenanceRun::RunTask() {
   const bool exited = unit["ExecMainCode"] == "1" && absl::SimpleAtoi(unit["ExecMainStatus"], &code);  // CLD_EXITED
   if (!exited) code = 1;
   record_.set_ended_from_outside(!exited);
-  std::string how = exited ? absl::StrCat("its program exited with ", code)
-                           : absl::StrCat("its program was killed (", unit["Result"], ")");
+  std::string how = exited ? absl::StrCat("the task's program exited with ", code)
+                           : absl::StrCat("the task's program was killed (", unit["Result"], ")");
   co_return co_await EndTask(code, std::move(how));
 }
 
@@ -312,7 +313,7 @@ Task<std::string> MaintenanceRun::WhyUnfit() {
   }
   co_return absl::StrCat(
       "packages are half configured: ", absl::StrJoin(broken, ", "),
-      "; run 'dpkg --configure -a' on this node to see why; the node returns to service once that succeeds");
+      "; run 'dpkg --configure -a' on this node to see why. The node returns to service once that command succeeds");
 }
 
 Task<bool> MaintenanceRun::WaitUntilWhole() {
@@ -346,7 +347,7 @@ Task<bool> MaintenanceRun::Reboot() {
   // Everything is installed: from here on the cluster may start with the host, whether this program does or not.
   if (const absl::Status released = files_.Release(); !released.ok()) LogWarning(released.message());
   const CommandResult asked = co_await Call(Systemctl("reboot"), kQuick);
-  std::string why = "it was accepted, but the host has not shut down";
+  std::string why = "the command succeeded, but the host has not shut down";
   if (asked.Worked()) {
     co_await Sleep(options_.shutdown);  // which ends this program
   } else {
@@ -360,7 +361,8 @@ Task<bool> MaintenanceRun::Reboot() {
   TellWait("");
   fact().set_reboot_due(v1::ANSWER_YES);
   Fail(absl::StrCat("the reboot was refused for ", absl::FormatDuration(kRebootPatience), ": systemctl reboot: ", why,
-                    "; once nothing blocks it, run: jettyfleet rollout start --task reboot --node ", record_.node()));
+                    "; once nothing blocks the reboot, run: jettyfleet rollout start --task reboot --node ",
+                    record_.node()));
   co_return Enter(Fact::PHASE_JOINING);
 }
 
@@ -383,7 +385,7 @@ Task<bool> MaintenanceRun::Join() {
   }
   if (!started.Worked()) {
     Fail(absl::StrCat("the cluster could not be started on this node: ", WhyItFailed(started),
-                      "; run 'pcs cluster start' there"));
+                      "; run 'pcs cluster start' on the node"));
   }
   co_return End();
 }
@@ -405,7 +407,7 @@ void MaintenanceRun::TellWait(absl::string_view why) {
 void MaintenanceRun::NoteLimit() {
   if (!fact().has_due_at() || clock_.WallNow() < FromProto(fact().due_at()) || !fact().problem().empty()) return;
   fact().set_problem(
-      "the task is running longer than its limit; it is not killed, because it may be installing packages");
+      "the task has exceeded its time limit; it is not killed, because it may be installing packages");
   Save();
 }
 

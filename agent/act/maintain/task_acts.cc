@@ -120,7 +120,7 @@ Task<std::string> WhyNoReboot(Tools& tools) {
   if (absl::StrContains(target.out, "LoadState=masked")) {
     const bool until_boot = absl::StrContains(target.out, "masked-runtime");
     co_return absl::StrCat("reboot.target is masked; run 'systemctl unmask ", until_boot ? "--runtime " : "",
-                           "reboot.target' on this node once whatever masked it has ended");
+                           "reboot.target' on this node once the program that masked the target has finished");
   }
   // Before, systemd let root reboot all the same.
   const CommandResult version = co_await tools.Run(AskSystemdVersion());
@@ -142,8 +142,8 @@ Task<v1::ActionResult> CheckMayLeave(Cib& cib, std::string node, std::string ope
   v1::ActionResult allowed = CheckLockAllows(*document, operation_id, now);
   if (allowed.outcome() != v1::ActionResult::OUTCOME_DONE) co_return allowed;
   if (!IsHeldOut(*document, node, now)) {
-    co_return Refused(
-        absl::StrCat("node ", node, " is not held in standby by jettyfleet, so a task would interrupt its resources"));
+    co_return Refused(absl::StrCat(
+        "node ", node, " is not held in standby by jettyfleet, so a task would interrupt the resources on that node"));
   }
   const absl::Status quorum = co_await cib.CheckQuorum();
   if (!quorum.ok()) co_return Refused(quorum.message());

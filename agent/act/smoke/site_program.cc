@@ -129,7 +129,8 @@ absl::StatusOr<SiteProgram> FindSiteProgram(const SmokeTestPaths& paths, const s
   struct stat file = {};
   if (stat(path->c_str(), &file) != 0 || (file.st_mode & S_IROTH) == 0 || (file.st_mode & S_IXOTH) == 0) {
     return absl::FailedPreconditionError(absl::StrCat(
-        *path, " runs without root, so all users must be able to read and execute it; run 'chmod 755 ", *path, "'"));
+        *path, " runs as an unprivileged user, so all users must be able to read and execute it; run 'chmod 755 ",
+        *path, "'"));
   }
   const std::string secret_path = absl::StrCat(paths.credentials, "/", name);
   absl::StatusOr<std::string> secret = ReadSmallFile(secret_path, kMaxSecretBytes);
@@ -137,7 +138,7 @@ absl::StatusOr<SiteProgram> FindSiteProgram(const SmokeTestPaths& paths, const s
   if (!secret.ok()) return secret.status();
   if (stat(secret_path.c_str(), &file) != 0 || (file.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
     return absl::FailedPreconditionError(
-        absl::StrCat(secret_path, ": others can read it; run chmod 600 ", secret_path));
+        absl::StrCat(secret_path, ": other users can read this file; run chmod 600 ", secret_path));
   }
   return SiteProgram{.path = *path, .secret_path = secret_path, .secret = *std::move(secret)};
 }

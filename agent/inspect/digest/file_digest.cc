@@ -22,9 +22,7 @@ constexpr uint64_t kLarge = 4 << 20;
 
 std::string Words(int error) {
   if (error != ETIME) return strerror(error);
-  return "there was no time left to read it; check again (progress is saved), or use --rehash, which may "
-         "take "
-         "minutes";
+  return "reading the file timed out; run the check again (progress is saved), or use --rehash, which may take minutes";
 }
 
 }  // namespace

@@ -101,7 +101,7 @@ class Walk {
   }
 
   void Entry(int directory, const std::string& name, const std::string& path, int depth) {
-    if (absl::Now() > limits_.until) return Stop("there was no time left to list all its contents");
+    if (absl::Now() > limits_.until) return Stop("listing the directory timed out");
     FoundFile found;
     found.path = path;
     struct stat about;

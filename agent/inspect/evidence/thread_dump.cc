@@ -65,7 +65,8 @@ absl::Status CheckCatchesQuit(pid_t pid) {
     if ((caught & (uint64_t{1} << (SIGQUIT - 1))) != 0) return absl::OkStatus();
     break;
   }
-  return absl::FailedPreconditionError("the JVM does not catch the signal that asks for a thread dump (-Xrs?)");
+  return absl::FailedPreconditionError(
+      "the JVM does not handle the signal that requests a thread dump; it may have been started with -Xrs");
 }
 
 // Has the JVM listen at `socket_path`, where it does not yet.

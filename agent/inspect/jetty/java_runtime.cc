@@ -30,7 +30,8 @@ void ReadJavaVersion(const std::string& java, v1::RuntimeFact* fact) {
   if (java.empty()) return AddRuntimeError("no java was found", fact);
   if (absl::EndsWith(java, " (deleted)")) {
     return AddRuntimeError(
-        "the running java was replaced on disk since it was started; its version is known after a restart", fact);
+        "the running java was replaced on disk after it started, so its version is unknown until it is restarted",
+        fact);
   }
   // JDK/bin/java, and JDK/jre/bin/java before Java 9.
   const std::string jdk = ParentDirectory(ParentDirectory(java));
@@ -61,8 +62,8 @@ void ReadJettyVersion(const std::string& home, v1::RuntimeFact* fact) {
     if (!version.empty()) versions.insert(version);
   }
   if (versions.size() > 1) {
-    return AddRuntimeError(absl::StrCat(home, "/lib: holds more than one jetty-server-VERSION.jar; remove the older"),
-                           fact);
+    return AddRuntimeError(
+        absl::StrCat(home, "/lib: holds more than one jetty-server-VERSION.jar; remove the older one"), fact);
   }
   if (versions.size() == 1) return fact->set_jetty_version(*versions.begin());
   const std::string jar = absl::StrCat(home, "/start.jar");

@@ -145,7 +145,7 @@ void FindDirectories(const std::string& default_base, JettyLayout* layout) {
   layout->base = AbsoluteWithoutSlashes(layout->base, layout->working_directory);
   if (layout->home.empty()) layout->home = layout->base;
   if (layout->base.empty() || layout->base.front() != '/') {
-    layout->error = "neither its command line nor its environment (JETTY_BASE, JETTY_HOME) names jetty.base";
+    layout->error = "neither the unit's command line nor its environment (JETTY_BASE, JETTY_HOME) sets jetty.base";
     layout->home.clear();
     layout->base.clear();
   }
@@ -177,8 +177,8 @@ JettyLayout OfProcess(const JettyStart& start, const std::string& proc) {
   const std::optional<std::string> process = FindJava(proc, main, 0, &seen);
   if (!process.has_value()) {
     layout.error = ReadLink(absl::StrCat(proc, "/", main, "/exe")).empty()
-                       ? absl::StrCat("its main process ", main, " cannot be inspected: ", std::strerror(errno))
-                       : absl::StrCat("neither its main process ", main, " nor any of its children is java");
+                       ? absl::StrCat("the unit's main process ", main, " cannot be inspected: ", std::strerror(errno))
+                       : absl::StrCat("neither the unit's main process ", main, " nor any of its children is java");
     return layout;
   }
   layout.process = *process;

@@ -123,7 +123,7 @@ v1::TextFact ReadMaskedText(const std::string& path, const std::vector<std::stri
                             const std::vector<std::string>& names) {
   v1::TextFact fact;
   fact.set_path(path);
-  fact.set_error("is not below a directory of the configuration, and is not shown");
+  fact.set_error("is outside the configuration directories, so it is not shown");
   for (const std::string& root : roots) {
     absl::string_view relative;
     if (!Below(path, root, &relative)) continue;

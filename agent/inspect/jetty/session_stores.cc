@@ -22,7 +22,7 @@ constexpr int kMaxProperties = 200;
 constexpr std::size_t kMaxStores = 32;
 constexpr char kWorkerName[] = "jetty.sessionIdManager.workerName";
 constexpr char kNotTold[] =
-    "the store's address cannot be read from Jetty's configuration; name it as sessions.store_address in the "
+    "the store's address cannot be read from Jetty's configuration; set sessions.store_address in the "
     "description";
 // A second-level cache in front of a store, and not a store by itself.
 constexpr char kSecondLevel[] = "memcached";

@@ -154,7 +154,7 @@ class ModuleGraph {
     needs_.insert(needs_.end(), module.needs.begin(), module.needs.end());
     if (needs_.size() > kMaxNeeds) {
       needs_.resize(kMaxNeeds);
-      AddError(absl::StrCat(path, ": modules need more than ", kMaxNeeds, " others"), &configuration_);
+      AddError(absl::StrCat(path, ": modules have more than ", kMaxNeeds, " dependencies"), &configuration_);
     }
     xml_count_ += module.xml_files.size();
     if (xml_count_ > kMaxXmlFiles) {

@@ -74,11 +74,11 @@ std::vector<StoreAddress> ParseOracle(absl::string_view rest) {
   absl::ConsumePrefix(&rest, "//");
   if (!rest.empty() && rest.front() == '(') {
     return {
-        Unknown("jdbc", "the JDBC URL holds a TNS description; name the server in the description's store_address")};
+        Unknown("jdbc", "the JDBC URL contains a TNS descriptor; set sessions.store_address in the description")};
   }
   const std::size_t colon = rest.find(':');
   if (colon == absl::string_view::npos && rest.find('/') == absl::string_view::npos) {
-    return {Unknown("jdbc", "the JDBC URL holds a TNS alias; name the server in the description's store_address")};
+    return {Unknown("jdbc", "the JDBC URL contains a TNS alias; set sessions.store_address in the description")};
   }
   rest = rest.substr(0, rest.find_first_of("/?"));
   const std::size_t sid = rest.find(':', rest.find(':') == absl::string_view::npos ? rest.size() : rest.find(':') + 1);
@@ -102,7 +102,7 @@ std::vector<StoreAddress> ParseSqlServer(absl::string_view rest) {
     if ((name == "portnumber" || name == "port") && port.empty()) port = pair[1];
   }
   if (port.empty() && instance != absl::string_view::npos) {
-    return {Unknown("jdbc", "the JDBC URL names an instance without a port, which only SQL Server Browser knows")};
+    return {Unknown("jdbc", "the JDBC URL names an instance but no port; only SQL Server Browser knows the port")};
   }
   if (host.empty()) host = "localhost";
   return {ParseHostPort(port.empty() ? std::string(host) : absl::StrCat(host, ":", port), "jdbc", 1433)};
@@ -186,11 +186,11 @@ std::vector<StoreAddress> ParseStoreUrl(absl::string_view url) {
     if (absl::StartsWithIgnoreCase(rest, embedded)) {
       return {Unknown("jdbc",
                       "the JDBC URL names an embedded database, or names its server in an "
-                      "unknown format; it cannot be compared with other nodes")};
+                      "unknown format, so the session store cannot be compared between nodes")};
     }
   }
   return {Unknown(absl::StartsWithIgnoreCase(rest, "jdbc:") ? "jdbc" : "unknown",
-                  "the URL has an unknown format; name the server in the description's store_address")};
+                  "the URL has an unknown format; set sessions.store_address in the description")};
 }
 
 }  // namespace jettyfleet

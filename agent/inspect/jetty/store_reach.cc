@@ -35,7 +35,7 @@ namespace {
 
 constexpr absl::string_view kPing = "PING\r\n";
 constexpr std::size_t kMaxAnswer = 512;
-constexpr char kSilent[] = "is connected, but does not answer";
+constexpr char kSilent[] = "accepts the connection, but does not answer";
 
 // False: the time is over.
 bool Wait(int socket, short events, absl::Time until) {

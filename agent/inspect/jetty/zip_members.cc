@@ -92,7 +92,7 @@ absl::StatusOr<std::map<std::string, std::string>> ReadZipMembers(const std::str
     archive_entry* entry = nullptr;
     const int result = archive_read_next_header(zip.get(), &entry);
     if (input.exceeded)
-      return absl::ResourceExhaustedError(absl::StrCat(path, ": its directory is larger than 16 MiB"));
+      return absl::ResourceExhaustedError(absl::StrCat(path, ": the ZIP central directory is larger than 16 MiB"));
     input.bytes_left = kMaxZipDirectoryBytes + limit_bytes;
     if (result == ARCHIVE_EOF) break;
     // A name that the locale cannot represent causes a warning, and is then missing.

@@ -98,8 +98,9 @@ absl::Status MarkerStore::Add(v1::MarkerRecord record) const {
     return absl::AlreadyExistsError(absl::StrCat("this host has created the marker ", record.marker(), " before"));
   }
   if (known->size() >= kMostMarkers) {
-    return absl::ResourceExhaustedError(absl::StrCat(
-        "this host has left ", known->size(), " markers that could not be removed yet: ", directory_, " names them"));
+    return absl::ResourceExhaustedError(absl::StrCat("this host has ", known->size(),
+                                                     " marker files that could not be removed yet; see ", directory_,
+                                                     " for the list"));
   }
   record.set_schema(kStateSchema);
   return WriteJsonFile(PathOf(record.marker()), record);
@@ -110,9 +111,10 @@ absl::StatusOr<v1::MarkerRecord> MarkerStore::Read(const std::string& marker) co
   const std::string path = PathOf(marker);
   if (const absl::Status read = ReadJsonFile(path, &record); !read.ok()) return read;
   if (record.marker() == marker && record.has_ends_at()) return record;
-  return absl::DataLossError(absl::StrCat(path,
-                                          " is damaged or from another version (its marker or end is missing): follow "
-                                          "'A damaged state file' in /usr/share/doc/jettyfleet*/runbook.md"));
+  return absl::DataLossError(
+      absl::StrCat(path,
+                   " is damaged or from another version (the marker name or expiry time is missing): follow "
+                   "'A damaged state file' in /usr/share/doc/jettyfleet*/runbook.md"));
 }
 
 absl::StatusOr<std::vector<std::string>> MarkerStore::List() const {

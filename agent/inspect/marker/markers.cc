@@ -42,7 +42,7 @@ void AddSightings(const PathJob& job, std::size_t index, const absl::StatusOr<st
   std::string why(answer.status().message());
   if (answer.ok() &&
       (!result.ParseFromString(*answer) || result.sightings().size() != static_cast<int>(job.markers.size()))) {
-    why = "the path worker's answer cannot be read";
+    why = "the process that inspects the path returned invalid output";
   }
   for (std::size_t i = 0; i < job.markers.size(); ++i) {
     v1::MarkerSighting& sighting = sightings->emplace_back();
@@ -167,8 +167,9 @@ absl::Status PlaceMarkers(const MarkerOptions& options, const std::string& marke
   if (!armed.ok()) {
     // Not even made; a record that stays is swept later and finds nothing.
     store.Remove(marker).IgnoreError();
-    return absl::Status(armed.code(),
-                        absl::StrCat("cannot create the marker without its cleanup timer: ", armed.message()));
+    return absl::Status(
+        armed.code(), absl::StrCat("the marker file was not created, because its cleanup timer could not be started: ",
+                                   armed.message()));
   }
   const std::string content = MarkerContent(options.node, now);
   for (const MarkedUnit& unit : units) Mark(unit, marker, content);

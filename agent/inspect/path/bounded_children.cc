@@ -88,7 +88,7 @@ absl::StatusOr<std::string> Answer(const Child& child, absl::Duration deadline) 
   if (child.fd.ok()) {
     return absl::DeadlineExceededError(absl::StrCat("does not answer within ", absl::FormatDuration(deadline)));
   }
-  return absl::InternalError("the process inspecting it died");
+  return absl::InternalError("the process that inspects the path died");
 }
 
 }  // namespace

@@ -65,7 +65,7 @@ v1::PathFact FactFrom(const absl::StatusOr<std::string>& answer) {
     fact.set_error(std::string(answer.status().message()));
   } else if (!fact.ParseFromString(*answer)) {
     fact.Clear();
-    fact.set_error("the path worker's answer cannot be read");
+    fact.set_error("the process that inspects the path returned invalid output");
   } else {
     SetDiskIdentity(&fact);
   }

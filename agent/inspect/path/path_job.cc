@@ -61,7 +61,8 @@ absl::Status Why(const CommandOutput& output) {
   if (!output.status.ok()) {
     return absl::Status(output.status.code(), absl::StrCat("the path worker failed: ", output.status.message()));
   }
-  return absl::InternalError(absl::StrCat("the path worker exited with ", output.exit_code, " and no answer"));
+  return absl::InternalError(
+      absl::StrCat("the process that inspects the path exited with ", output.exit_code, " and returned no result"));
 }
 
 }  // namespace

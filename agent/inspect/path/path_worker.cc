@@ -65,7 +65,7 @@ void SetMount(int directory, const std::vector<Mount>& mounts, v1::PathFact* fac
   }
   const Mount* const mount = MountWithId(mounts, about.stx_mnt_id);
   if (mount == nullptr) {
-    fact->set_error("its mount is unknown: it is not among those that the unit's process lists");
+    fact->set_error("its mount is unknown: the mount is not in the mount table of the unit's process");
     return;
   }
   fact->set_mount_point(mount->point);
@@ -153,14 +153,14 @@ class PathProbe {
   }
 
   v1::MarkerSighting Look(const std::string& marker) {
-    return InDirectory(marker, "cannot look for the marker", [&marker](int directory) {
+    return InDirectory(marker, "cannot look for the marker file", [&marker](int directory) {
       return UniqueFd(openat(directory, marker.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY))
           .ok();
     });
   }
 
   v1::MarkerSighting Remove(const std::string& marker) {
-    v1::MarkerSighting sighting = InDirectory(marker, "the marker cannot be removed", [&marker](int directory) {
+    v1::MarkerSighting sighting = InDirectory(marker, "the marker file cannot be removed", [&marker](int directory) {
       if (unlinkat(directory, marker.c_str(), 0) == 0) return true;
       // What may only be read is told of before what is not there.
       const int error = errno;

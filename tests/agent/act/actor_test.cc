@@ -44,7 +44,8 @@ TEST_F(ActorTest, AnotherCoordinatorIsObeyedOnlyOnceItTookOver) {
   ASSERT_TRUE(actor_->Obey("one", 1).ok());
   Restart();
   for (const uint64_t starts : {1, 2, 500}) {
-    EXPECT_THAT(actor_->Obey("on an empty folder", starts).message(), HasSubstr("this agent has accepted one"));
+    EXPECT_THAT(actor_->Obey("on an empty folder", starts).message(),
+                HasSubstr("this agent already takes commands from one"));
   }
   EXPECT_EQ(actor_->highest_epoch(), 1u);
   EXPECT_TRUE(actor_->Obey("on an empty folder", 1'797'737'119).ok());
@@ -203,7 +204,7 @@ TEST_F(ActorTest, AFullDiskRefusesWhatBreaksAndLetsUndoThrough) {
     ASSERT_TRUE(actor_->Obey("one", 2).ok()) << "or nobody could undo through this agent";
     v1::Action arms = Standby("jettyfleet-op-1-b");
     arms.set_epoch(2);
-    EXPECT_THAT(Execute(arms), IsRefused("only undo is accepted"));
+    EXPECT_THAT(Execute(arms), IsRefused("accepts only undo actions"));
     v1::Action removes = RemoveLease();
     removes.set_epoch(2);
     EXPECT_THAT(Execute(removes), IsDone());
@@ -239,7 +240,7 @@ TEST_F(ActorTest, DamagedFilesKeepNoAgentDownAndAreNeverReset) {
       Restart();
       EXPECT_TRUE(actor_->Obey("uuid-a", 1).ok()) << bad.substr(0, 40);
       const v1::ActionResult refused = Execute(Drain());
-      EXPECT_THAT(refused, IsRefused("only undo is accepted"));
+      EXPECT_THAT(refused, IsRefused("accepts only undo actions"));
       EXPECT_THAT(refused.message(), AllOf(HasSubstr(path), HasSubstr("/runbook.md")));
       EXPECT_THAT(Execute(Ready()), IsDone());
       EXPECT_EQ(std::filesystem::file_size(path), bad.size());

@@ -166,7 +166,7 @@ TEST_P(CibLeaseTest, AToolThatPrintsGarbageIsQuotedWithoutIt) {
 
 TEST_P(CibLeaseTest, ASuccessWithoutEffectIsAFailure) {
   cluster_.Next(Program(), FakeCluster::Exit(0));
-  EXPECT_THAT(Execute(Act()), IsFailed("the CIB does not hold"));
+  EXPECT_THAT(Execute(Act()), IsFailed("the CIB does not contain"));
 }
 
 TEST_P(CibLeaseTest, ACibThatCannotBeReadIsARefusalBeforeAndAFailureAfter) {
@@ -259,7 +259,7 @@ TEST_F(EvictTest, ARuleOfThatIdThatComesMeanwhileIsNotChanged) {
   cluster_.BeforeNext("cibadmin --create", [this] {
     cluster_.Append("//constraints", R"(<rsc_location id="jettyfleet-op-1-node-01" rsc="jetty-clone"/>)");
   });
-  EXPECT_THAT(Execute(Evict()), IsFailed("something else"));
+  EXPECT_THAT(Execute(Evict()), IsFailed("an unexpected entry"));
   EXPECT_FALSE(cluster_.Has("//rsc_location/rule"));
 }
 
@@ -344,12 +344,12 @@ TEST_F(StandbyTest, AnOperatorsStandbyIsLeftAlone) {
   cluster_.Append(
       "//node[@id='1']",
       R"(<instance_attributes id="nodes-1"><nvpair id="n" name="standby" value="on"/></instance_attributes>)");
-  EXPECT_THAT(Execute(Standby()), IsRefused("outside jettyfleet (set nodes-1)"));
+  EXPECT_THAT(Execute(Standby()), IsRefused("outside jettyfleet (attribute set nodes-1)"));
   cluster_.Remove("//instance_attributes");
   cluster_.Append("//status",
                   R"(<node_state id="1" uname="node-01"><transient_attributes id="1"><instance_attributes id="status-1">
       <nvpair id="status-1-standby" name="standby" value="on"/></instance_attributes></transient_attributes></node_state>)");
-  EXPECT_THAT(Execute(Standby()), IsRefused("until its reboot"));
+  EXPECT_THAT(Execute(Standby()), IsRefused("transient standby (until reboot)"));
 }
 
 TEST_F(StandbyTest, ALeaseThatIsRenewedGetsALaterEnd) {
@@ -390,7 +390,7 @@ TEST_F(StandbyTest, ASetOfThatIdThatComesMeanwhileIsNotChanged) {
     cluster_.Append("//node[@id='1']", R"(<instance_attributes id="jettyfleet-op-1-node-01" score="1">
         <nvpair id="jettyfleet-op-1-node-01-standby" name="standby" value="off"/></instance_attributes>)");
   });
-  EXPECT_THAT(Execute(Standby()), IsFailed("something else"));
+  EXPECT_THAT(Execute(Standby()), IsFailed("an unexpected entry"));
   EXPECT_TRUE(cluster_.Has("//instance_attributes[@score='1']/nvpair[@value='off']"));
 }
 

@@ -86,7 +86,7 @@ TEST(ConfigurationFieldsTest, Operations) {
   v1::SetOperation act;
   act.set_resource("jetty");
   act.set_operation("monitor");
-  EXPECT_THAT(ConfigurationProblem(act), HasSubstr("one of them has to be changed"));
+  EXPECT_THAT(ConfigurationProblem(act), HasSubstr("at least one is required"));
   act.mutable_interval()->set_seconds(10);
   EXPECT_EQ(ConfigurationProblem(act), "");
   act.set_operation("start");

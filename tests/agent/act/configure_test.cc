@@ -50,7 +50,7 @@ TEST_F(ConfigureTest, WithoutLimitsNoMetaIsGiven) {
 TEST_F(ConfigureTest, WhatExistsDifferentlyIsLeftAsItIs) {
   EXPECT_THAT(Execute(Create("jetty", "jetty9", 10)), IsRefused("monitor interval is '30s', not 10s"));
   EXPECT_THAT(Execute(Create("jetty", "tomcat", 30)), IsRefused("systemd:jetty9, not systemd:tomcat"));
-  EXPECT_THAT(Execute(Create("jetty-clone", "jetty9", 30)), IsRefused("something else named"));
+  EXPECT_THAT(Execute(Create("jetty-clone", "jetty9", 30)), IsRefused("another object named"));
   EXPECT_THAT(Execute(Clone("jetty", 3, 0)), IsRefused("jetty-clone has clone-max=2, not 3"));
   EXPECT_THAT(Execute(Clone("jetty", 2, 1)), IsRefused("jetty-clone has no clone-node-max"));
   EXPECT_THAT(Execute(Clone("jetty", 2, 0)), IsDone());

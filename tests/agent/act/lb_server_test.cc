@@ -213,7 +213,7 @@ TEST_F(LbServerTest, AnOperatorsStateIsLeftAlone) {
   for (const int theirs : {kDrain, kMaint, 5 /* disabled in the configuration */}) {
     haproxy_->servers["node-01"] = theirs;
     EXPECT_THAT(Execute(Drain()), IsRefused("be_jetty/node-01 was set to"));
-    EXPECT_THAT(Execute(Ready()), IsRefused("it was set outside jettyfleet, and is left unchanged"));
+    EXPECT_THAT(Execute(Ready()), IsRefused("The state was set outside jettyfleet and is left unchanged"));
     EXPECT_EQ(State(), theirs);
   }
   EXPECT_THAT(cluster_.timers, IsEmpty());
@@ -300,7 +300,7 @@ TEST_F(LbServerTest, ConnectionsAreClosedOnlyInMaintAndWhenAskedFor) {
 
 TEST_F(LbServerTest, WhatAnOperatorsSocketNeedsIsSaid) {
   haproxy_->denies_set = true;
-  EXPECT_THAT(Execute(Drain()), IsFailed("Permission denied; add 'level admin' to its 'stats socket'"));
+  EXPECT_THAT(Execute(Drain()), IsFailed("Permission denied; add 'level admin' to HAProxy's 'stats socket' line"));
 }
 
 TEST_F(LbServerTest, AHaproxyThatIsDownRefusesTheActAndFailsTheUndo) {

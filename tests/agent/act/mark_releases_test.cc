@@ -101,7 +101,7 @@ TEST_F(MarkReleasesTest, NoInstanceIsStoppedByIt) {
 TEST_F(MarkReleasesTest, UnknownIsNotNobody) {
   cluster_.BeforeNext("corosync-quorumtool",
                       [this] { cluster_.Next("crm_mon", FakeCluster::Exit(1, "", "crm_mon: no answer\n")); });
-  EXPECT_THAT(Execute(Admit()), IsRefused("cannot see where instances run: crm_mon: "));
+  EXPECT_THAT(Execute(Admit()), IsRefused("cannot find out where instances run: crm_mon: "));
   EXPECT_FALSE(cluster_.Has("//rsc_location"));
 }
 

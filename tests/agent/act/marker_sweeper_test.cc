@@ -64,7 +64,7 @@ TEST_F(MarkerSweeperTest, HasTheProgramRemoveThem) {
   const SweepReport report = Report();
   EXPECT_TRUE(report.status.ok());
   EXPECT_THAT(report.undone,
-              ElementsAre("marker of a check jettyfleet-marker-1", "marker of a check jettyfleet-marker-2"));
+              ElementsAre("temporary marker file jettyfleet-marker-1", "temporary marker file jettyfleet-marker-2"));
   EXPECT_THAT(cluster_.calls,
               ElementsAre(absl::StrCat(kProgram, " --state ", directory_.path(), " --node node-02 --sweep")));
 }

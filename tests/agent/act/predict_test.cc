@@ -113,7 +113,7 @@ TEST_F(PredictTest, WhatFollowsSomethingThatCouldNotBeTriedIsUnknown) {
   EXPECT_THAT(result, IsDone());
   EXPECT_EQ(result.predictions(0).predicted(), v1::ANSWER_UNSPECIFIED);
   EXPECT_THAT(result.predictions(0).error(), HasSubstr("no such thing"));
-  EXPECT_THAT(result.predictions(1).error(), HasSubstr("an earlier step could not be tried"));
+  EXPECT_THAT(result.predictions(1).error(), HasSubstr("an earlier step could not be simulated"));
   EXPECT_FALSE(AnyCopyLeft());
 
   SimulationWorks(1);
@@ -128,7 +128,7 @@ TEST_F(PredictTest, ACleanupCannotBeTriedAndADisabledUnitStopsNothing) {
   action.mutable_predict_actions()->add_actions()->mutable_disable_unit()->set_unit("jetty9");
   const v1::ActionResult result = Execute(action);
   EXPECT_THAT(result, IsDone());
-  EXPECT_THAT(result.predictions(0).error(), HasSubstr("cannot be tried on a copy"));
+  EXPECT_THAT(result.predictions(0).error(), HasSubstr("cannot be simulated on a copy"));
   EXPECT_EQ(result.predictions(1).predicted(), v1::ANSWER_YES);
   EXPECT_THAT(cluster_.calls, Each(Not(HasSubstr("pcs"))));
 }
@@ -205,7 +205,7 @@ TEST_F(PredictTest, PlansHoldUpNoOperation) {
 TEST_F(PredictTest, FieldsInsideAreCheckedToo) {
   v1::Action nested = NewAction();
   nested.mutable_predict_actions()->add_actions()->mutable_predict_actions();
-  EXPECT_THAT(Execute(nested), IsRefused("holds an action that changes nothing"));
+  EXPECT_THAT(Execute(nested), IsRefused("contains an action that changes nothing"));
   v1::Action spoiled = Predict();
   spoiled.mutable_predict_actions()->mutable_actions(1)->mutable_set_meta()->set_target("--all");
   EXPECT_THAT(Execute(spoiled), IsRefused("field target"));

@@ -168,7 +168,7 @@ TEST_F(StagerTest, Fields) {
       {"field target", [](v1::Action* a) { a->mutable_drop_staged()->set_target("app.war"); }, Drop()},
       {"field sha256", [](v1::Action* a) { a->mutable_switch_archive()->set_sha256(""); }, Switch()},
       {"field unit", [](v1::Action* a) { a->mutable_switch_archive()->set_unit("--now"); }, Switch()},
-      {"field before", [](v1::Action* a) { a->mutable_switch_archive()->clear_before(); }, Switch()},
+      {"field 'before'", [](v1::Action* a) { a->mutable_switch_archive()->clear_before(); }, Switch()},
       {"field mark", [](v1::Action* a) { a->mutable_mark_releases()->set_mark("jettyfleet-lock"); }, Mark()},
       {"field clone", [](v1::Action* a) { a->mutable_mark_releases()->set_clone("a b"); }, Mark()},
       {"nothing would change", [](v1::Action* a) { a->mutable_mark_releases()->clear_allowed(); }, Mark()},
@@ -185,7 +185,7 @@ TEST_F(StagerTest, Fields) {
          for (int i = 0; i < 65; ++i) a->mutable_mark_releases()->add_allowed(kDigest);
        },
        Mark()},
-      {"holds an archive action",
+      {"contains an archive action",
        [](v1::Action* a) {
          const v1::Action held = *a;
          *a->mutable_predict_actions()->add_actions() = held;

@@ -201,7 +201,7 @@ TEST_F(UndoTest, ADamagedRecordIsNamedAndTheOthersAreUndone) {
 TEST_F(UndoTest, ACibThatKeepsItsElementIsSaid) {
   ASSERT_THAT(Execute(Evict()), IsDone());
   cluster_.Next("cibadmin --delete", FakeCluster::Exit(0));
-  EXPECT_THAT(UndoAll(), HasSubstr("it is still in the CIB"));
+  EXPECT_THAT(UndoAll(), HasSubstr("this entry is still in the CIB"));
   EXPECT_EQ(code_, 1);
   EXPECT_TRUE(std::filesystem::exists(LeasePath(kCibLease)));
 }
@@ -250,7 +250,7 @@ TEST_F(UndoTest, SweepRemovesWhatACheckHasLeft) {
   constexpr char kProgram[] = "/usr/bin/jettyfleet-inspect";
   WriteFile(options_.state_dir + "/markers/jettyfleet-marker-1.json", "{}");
   cluster_.Next(kProgram, FakeCluster::Exit(0, "removed jettyfleet-marker-1\n"));
-  EXPECT_THAT(Sweep(), HasSubstr("marker of a check jettyfleet-marker-1"));
+  EXPECT_THAT(Sweep(), HasSubstr("temporary marker file jettyfleet-marker-1"));
   EXPECT_EQ(code_, 0);
   cluster_.Next(kProgram, FakeCluster::Exit(1, "", "jettyfleet-inspect: it stays\n"));
   EXPECT_THAT(Sweep(), HasSubstr("left to the agent: cannot remove a check's marker files"));

@@ -228,7 +228,7 @@ TEST_F(ArchiveActsTest, ADirectoryOfSeveralNodesIsRefused) {
   EXPECT_THAT(Stage(new_), IsDone());
   EXPECT_THAT(Stage(new_), IsDone());
   staged_for_ = {"ro-1", "node-02"};
-  EXPECT_THAT(Stage(new_), IsRefused("webapps is one directory for node-02 and node-01"));
+  EXPECT_THAT(Stage(new_), IsRefused("webapps is a directory shared by node-02 and node-01"));
   // What another operation left there says nothing: the disk may be a copy.
   staged_for_ = {"ro-2", "node-02"};
   EXPECT_THAT(Stage(new_), IsDone());
@@ -238,7 +238,7 @@ TEST_F(ArchiveActsTest, ANodeThatStagesAtTheSameMomentIsNamedRightly) {
   staged_for_ = {"ro-1", "node-01"};
   EXPECT_THAT(Stage(new_), IsDone());
   WriteBytes((fs::path(StagedPath(new_)).parent_path() / "staged-by-node-03.new").string(), "ro-1");
-  EXPECT_THAT(Stage(new_), IsRefused("webapps is one directory for node-01 and node-03, so"));
+  EXPECT_THAT(Stage(new_), IsRefused("webapps is a directory shared by node-01 and node-03, so"));
 }
 
 TEST_F(ArchiveActsTest, TheFirstOneIsForAllToRead) {
@@ -270,7 +270,7 @@ TEST_F(ArchiveActsTest, TellsWhatIsInPlaceBeforeAnythingIsChanged) {
 
 TEST_F(ArchiveActsTest, WhatIsGoneBackToIsNeverFetched) {
   WriteBytes(target_, old_);
-  EXPECT_THAT(StageKept(new_), IsRefused("is not kept for"));
+  EXPECT_THAT(StageKept(new_), IsRefused("is no longer stored for"));
   EXPECT_THAT(StageKept(old_), testing::AllOf(IsDone(), Moves(0)));
   EXPECT_THAT(Stage(new_), IsDone());
   EXPECT_THAT(Switch(new_), IsDone());
@@ -460,7 +460,7 @@ TEST_F(ArchiveActsTest, FetchesATreeOnceAndSwitchesItOnlyWhileTheUnitIsDown) {
   target_ = directory_ / "app";
   kind_ = v1::RELEASE_KIND_TREE;
   const std::string tree = Pack("a.tgz", {{"app-2/version", "2"}});
-  EXPECT_THAT(StageKept(tree), IsRefused("is not kept for"));
+  EXPECT_THAT(StageKept(tree), IsRefused("is no longer stored for"));
   EXPECT_THAT(Stage("not a tar"), IsFailed("unsupported format"));
   EXPECT_THAT(InHidden(), IsEmpty());
   EXPECT_THAT(Stage(tree), testing::AllOf(IsDone(), Moves(tree.size())));
@@ -501,7 +501,7 @@ TEST_F(ArchiveActsTest, RefusesAtTheWrongMoment) {
     refuses("an archive is replaced only while its unit is stopped");
   }
   unit_state_ = absl::UnavailableError("no bus");
-  refuses("it is unknown whether jetty9 is running: no bus");
+  refuses("cannot find out whether jetty9 is running: no bus");
   unit_state_ = std::string("failed");
   before_ = clock_.WallNow();
   refuses("too late");

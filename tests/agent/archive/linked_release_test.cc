@@ -188,7 +188,7 @@ TEST_F(LinkedReleaseTest, KeepsTheSitesLinksToDataAndSettings) {
 TEST_F(LinkedReleaseTest, UnpacksNothingInWebapps) {
   mkdir((directory_ / "webapps").c_str(), 0755);
   target_ = directory_ / "webapps/shop";
-  EXPECT_THAT(Stage(Version("2")), HasSubstr("would deploy every kept tree"));
+  EXPECT_THAT(Stage(Version("2")), HasSubstr("would also deploy every earlier release"));
 }
 
 TEST_F(LinkedReleaseTest, DoesNotSwitchToATreeThatSomebodyRemoved) {
@@ -205,7 +205,7 @@ TEST_F(LinkedReleaseTest, OnlyRootChoosesWhereTreesAreUnpacked) {
   EXPECT_TRUE(fs::equivalent(target_ + "/..", directory_ / "elsewhere"));
   for (const char* const path : {"", "elsewhere", "opt/app"}) chmod((directory_ / path).c_str(), 0755);
   chmod((directory_ / "opt").c_str(), 0777);
-  EXPECT_THAT(Stage(Version("3")), HasSubstr("users other than root can change its target"));
+  EXPECT_THAT(Stage(Version("3")), HasSubstr("users other than root can change where the link points"));
   places_.archives_below = {directory_ / "elsewhere"};
   Deploy(Version("3"));
 }

@@ -150,7 +150,7 @@ TEST_F(WayToAskTest, WithACertificateWhereThePortAsksForOne) {
   EXPECT_EQ(fact.healthy(), v1::ANSWER_YES) << fact.error();
   WriteSecret("haproxy", own.certificate_pem);
   EXPECT_THAT(Get({.port = server.port(), .tls = true, .client_certificate = "haproxy"}).error(),
-              HasSubstr("a certificate and its own key"));
+              HasSubstr("a certificate and its private key"));
 }
 
 v1::PortFact Listening(const std::vector<std::pair<std::string, v1::Answer>>& listeners) {

@@ -78,7 +78,7 @@ TEST_F(LeftoversTest, Tables) {
   cluster_.node.tables["firewall"] = "";
   EXPECT_THAT(Look().packet_filter_tables().names(), ElementsAre("jettyfleet-op-1-fault"));
   cluster_.Next("nft", FakeCluster::Exit(1, "", "netlink: Error: cache initialization failed\n"));
-  EXPECT_THAT(Look().packet_filter_tables().error(), HasSubstr("cannot see which tables"));
+  EXPECT_THAT(Look().packet_filter_tables().error(), HasSubstr("cannot list the nftables tables"));
   cluster_.Uninstall("nft");
   EXPECT_EQ(Look().packet_filter_tables().ShortDebugString(), "");
 }

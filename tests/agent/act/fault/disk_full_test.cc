@@ -90,7 +90,8 @@ TEST_F(DiskFullTest, NeverOneThatOthersNeed) {
       {"also holds /", [](FileSystem* disk) { disk->device = 1; }},
       {"is not a mount point", [](FileSystem* disk) { disk->is_mounted_here = false; }},
       {"is not a local file system", [](FileSystem* disk) { disk->is_local = false; }},
-      {"is in memory", [](FileSystem* disk) { disk->is_in_memory = true, disk->total_bytes = uint64_t{1} << 30; }},
+      {"is an in-memory file system",
+       [](FileSystem* disk) { disk->is_in_memory = true, disk->total_bytes = uint64_t{1} << 30; }},
   };
   for (const auto& test : cases) {
     mounted_[disk_] = Disk(2);

@@ -113,11 +113,11 @@ TEST(FaultFields, NoneIsPredicted) {
   for (const v1::Action& action : all) {
     v1::Action predict = Base();
     *predict.mutable_predict_actions()->add_actions() = action;
-    EXPECT_THAT(FieldProblem(predict), HasSubstr("holds a fault")) << action.ShortDebugString();
+    EXPECT_THAT(FieldProblem(predict), HasSubstr("contains a fault")) << action.ShortDebugString();
   }
   v1::Action look = Base();
   look.mutable_predict_actions()->add_actions()->mutable_look_at_fault_means()->set_unit("jetty9");
-  EXPECT_THAT(FieldProblem(look), HasSubstr("holds an action that changes nothing"));
+  EXPECT_THAT(FieldProblem(look), HasSubstr("contains an action that changes nothing"));
 }
 
 TEST(FaultFields, UndoNeedsNeitherTimeNorOperation) {

@@ -148,7 +148,7 @@ TEST_F(FaultGateTest, AHostThatDoesNotStartItsClusterAtBoot) {
     cluster_.node.units[unit].file_state = "enabled";
   }
   cluster_.Next("systemctl is-enabled", FakeCluster::Exit(1, "", "Failed to connect to bus: Connection refused\n"));
-  AllAreRefused({Partition()}, "cannot see whether the cluster starts at boot");
+  AllAreRefused({Partition()}, "cannot find out whether the cluster starts at boot");
   cluster_.node.units["corosync.service"].file_state = "disabled";
   EXPECT_THAT(Execute(Partition()), IsDone()) << "Pacemaker starts it";
 }

@@ -96,7 +96,7 @@ TEST_F(FaultUndoTest, AllUndoesFaultsAndTablesWithoutARecord) {
   cluster_.node.tables = {{"jettyfleet-lost", "rule in tcp dport 1 drop\n"}, {"filter", ""}};
   const std::string said = UndoAll();
   EXPECT_THAT(said, AllOf(HasSubstr("undone: frozen unit jetty9"),
-                          HasSubstr("undone: table inet jettyfleet-lost of the packet filter"),
+                          HasSubstr("undone: table inet jettyfleet-lost in nftables"),
                           HasSubstr("no change by jettyfleet is active")));
   EXPECT_EQ(code_, 0);
   EXPECT_FALSE(IsFrozen());
@@ -116,7 +116,7 @@ TEST_F(FaultUndoTest, AllSaysWhatItCouldNotUndo) {
   EXPECT_THAT(cluster_.timers, SizeIs(1)) << "it keeps its timer";
   cluster_.Next("nft", FakeCluster::Exit(0));
   cluster_.Next("nft", busy);
-  EXPECT_THAT(UndoAll(), HasSubstr("not undone: cannot see which tables are active"));
+  EXPECT_THAT(UndoAll(), HasSubstr("not undone: cannot list the nftables tables"));
   EXPECT_EQ(code_, 1);
 }
 

@@ -80,7 +80,7 @@ TEST_F(MeansTest, NothingKnown) {
   v1::FaultMeans means = Look();
   Expect(means.packet_filter(), v1::ANSWER_UNSPECIFIED, "did not end");
   Expect(means.freezer(), v1::ANSWER_UNSPECIFIED, "jetty9.service is inactive");
-  Expect(means.starts_at_boot(), v1::ANSWER_UNSPECIFIED, "cannot see whether");
+  Expect(means.starts_at_boot(), v1::ANSWER_UNSPECIFIED, "cannot find out whether");
   Expect(means.fencing(), v1::ANSWER_UNSPECIFIED, "Could not connect to fencer");
   cluster_.Uninstall("cibadmin");
   means = Look();

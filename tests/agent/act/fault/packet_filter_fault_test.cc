@@ -101,9 +101,9 @@ TEST_F(PacketFilterFaultTest, APortThatIsNotTheUnitsIsLeftAlone) {
 
 TEST_F(PacketFilterFaultTest, WhoMustStayReachable) {
   coordinator_ = "192.0.2.3";
-  EXPECT_THAT(Execute(Partition()), IsRefused("192.0.2.3 is the coordinator's address too"));
+  EXPECT_THAT(Execute(Partition()), IsRefused("192.0.2.3 is also the coordinator's address"));
   coordinator_ = "::ffff:192.0.2.3";
-  EXPECT_THAT(Execute(Partition()), IsRefused("192.0.2.3 is the coordinator's address too"));
+  EXPECT_THAT(Execute(Partition()), IsRefused("192.0.2.3 is also the coordinator's address"));
   coordinator_ = "";
   EXPECT_THAT(Execute(Partition()), IsRefused("the coordinator's address is not known"));
   options_.coordinator_address = nullptr;

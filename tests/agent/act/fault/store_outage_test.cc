@@ -65,10 +65,10 @@ TEST_F(StoreOutageTest, WhatMustStayReachable) {
   } cases[] = {
       {{}, "field stores has 0 entries"},
       {{{"db-01", 5432}}, "'db-01' is not an IPv4 or IPv6 address"},
-      {{{"192.0.2.9", 0}}, "there is no port 0"},
-      {{{"192.0.2.9", 65536}}, "there is no port 65536"},
-      {{{"192.0.2.9", 2224}}, "port 2224 is not a session store's port"},
-      {{{"192.0.2.9", 22}}, "port 22 is not a session store's port"},
+      {{{"192.0.2.9", 0}}, "invalid port 0"},
+      {{{"192.0.2.9", 65536}}, "invalid port 65536"},
+      {{{"192.0.2.9", 2224}}, "port 2224 cannot be blocked as a session store's port"},
+      {{{"192.0.2.9", 22}}, "port 22 cannot be blocked as a session store's port"},
       {{{"192.0.2.9", 5432}, {"192.0.2.9", 7411}}, "192.0.2.9:7411 is the coordinator's own"},
   };
   for (const auto& test : cases) EXPECT_THAT(Execute(Block(test.stores)), IsRefused(test.why));

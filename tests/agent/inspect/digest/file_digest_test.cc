@@ -94,7 +94,7 @@ TEST_F(FileDigestTest, SaysWhatItCannotRead) {
 
 TEST_F(FileDigestTest, OpensNothingWhenTheTimeIsOver) {
   FileDigest digest(root_.get(), absl::InfinitePast(), &cache_);
-  EXPECT_THAT(Read(&digest, "a/gone").error, HasSubstr("there was no time left to read it"));
+  EXPECT_THAT(Read(&digest, "a/gone").error, HasSubstr("reading the file timed out"));
 }
 
 TEST_F(FileDigestTest, LeavesALargeFileWhenTheTimeIsOver) {
@@ -104,7 +104,7 @@ TEST_F(FileDigestTest, LeavesALargeFileWhenTheTimeIsOver) {
     const UniqueFd open = OpenQuietly(root_.get(), "x", 0);
     FoundFile file;
     FileDigest(root_.get(), absl::InfinitePast(), &cache_).ReadOpen(open.get(), &file);
-    EXPECT_THAT(file.error, HasSubstr("there was no time left to read it")) << size;
+    EXPECT_THAT(file.error, HasSubstr("reading the file timed out")) << size;
   }
 }
 

@@ -129,7 +129,7 @@ TEST_F(TreeDigestTest, BeyondALimitNothingIsClaimed) {
       {"directories", {.most_files = 13}, "more than 13 files and directories"},
       {"names", {.most_name_bytes = 30}, "names of its files take more than 30 bytes"},
       {"depth", {.deepest = 2}, "more than 2 directories deep"},
-      {"time", {.until = absl::InfinitePast()}, "no time left to list"},
+      {"time", {.until = absl::InfinitePast()}, "listing the directory timed out"},
   };
   for (const auto& one : kCases) {
     const v1::TreeFact tree = Digest(one.limits);

@@ -22,7 +22,7 @@ TEST(ThreadDumpTest, WhoDoesNotCatchTheSignalLives) {
     for (;;) pause();
   }
   const auto dump = ThreadDump(other, absl::StrCat(other), absl::Milliseconds(300), directory / "");
-  EXPECT_THAT(std::string(dump.status().message()), testing::HasSubstr("does not catch the signal"));
+  EXPECT_THAT(std::string(dump.status().message()), testing::HasSubstr("does not handle the signal"));
   int status = 0;
   EXPECT_EQ(waitpid(other, &status, WNOHANG), 0) << "it has ended";
   kill(other, SIGKILL);

@@ -98,11 +98,11 @@ TEST_F(JettyLayoutTest, LooksBelowAScript) {
 
 TEST_F(JettyLayoutTest, SaysWhatItDidNotFind) {
   AddProcess("1", "/usr/bin/bash", {"bash"}, {}, "/");
-  EXPECT_THAT(Locate(1).error, HasSubstr("neither its main process 1 nor any of its children is java"));
-  EXPECT_THAT(Locate(9).error, HasSubstr("its main process 9 cannot be inspected"));
+  EXPECT_THAT(Locate(1).error, HasSubstr("neither the unit's main process 1 nor any of its children is java"));
+  EXPECT_THAT(Locate(9).error, HasSubstr("the unit's main process 9 cannot be inspected"));
   EXPECT_EQ(Locate(9).running, v1::ANSWER_UNSPECIFIED);
   AddProcess("2", "/jdk/bin/java", {"java", "-jar", "app.jar"}, {}, "/srv/app");
-  EXPECT_THAT(Locate(2).error, HasSubstr("names jetty.base"));
+  EXPECT_THAT(Locate(2).error, HasSubstr("sets jetty.base"));
   EXPECT_EQ(Locate(2).base, "");
   EXPECT_EQ(Locate(2).running, v1::ANSWER_YES);
 }
@@ -158,7 +158,7 @@ TEST_F(JettyLayoutTest, TellsHowAStoppedOneWouldBeStarted) {
     EXPECT_EQ(layout.arguments, test.arguments) << what;
   }
   const JettyLayout unknown = LocateJetty({0, "", {}, {"/usr/bin/start"}}, directory_.path());
-  EXPECT_THAT(unknown.error, HasSubstr("names jetty.base"));
+  EXPECT_THAT(unknown.error, HasSubstr("sets jetty.base"));
   EXPECT_THAT(unknown.home, IsEmpty());
 }
 

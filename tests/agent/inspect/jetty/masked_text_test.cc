@@ -50,8 +50,8 @@ TEST_F(MaskedTextTest, ReadsNothingElse) {
     const char* name;
     const char* error;
   } cases[] = {
-      {"other/shadow", "is not below"},
-      {"etcetera", "is not below"},
+      {"other/shadow", "is outside the configuration directories"},
+      {"etcetera", "is outside the configuration directories"},
       {"etc/../other/shadow", "must not contain '.' or '..'"},
       {"etc/link.ini", "symbolic link"},
       {"etc/dir/shadow", "symbolic link"},

@@ -169,7 +169,8 @@ TEST_F(MarkersTest, AreUnknownWhereSystemdDoesNotTellOfTheUnit) {
 TEST_F(MarkersTest, NoneWithoutATimer) {
   takes_timers_ = false;
   const absl::Status placed = Place({Directory("data")});
-  EXPECT_THAT(std::string(placed.message()), HasSubstr("cannot create the marker without its cleanup timer"));
+  EXPECT_THAT(std::string(placed.message()),
+              HasSubstr("the marker file was not created, because its cleanup timer could not be started"));
   EXPECT_FALSE(Marked("data"));
   EXPECT_FALSE(Recorded());
   EXPECT_FALSE(inspection_.paths(0).marked());

@@ -14,7 +14,7 @@
     that: jettyfleet_package | length == 1
     quiet: true
     fail_msg: >-
-      {{ jettyfleet_packages }}: there has to be one jettyfleet-agent_*.deb
+      {{ jettyfleet_packages }}: expected exactly one jettyfleet-agent_*.deb
       (found: {{ jettyfleet_package | map('basename') | sort | join(', ') | default('none', true) }});
       put the one that is to be installed there, and no other
   vars: &package
