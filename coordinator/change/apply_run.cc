@@ -281,7 +281,7 @@ void ApplyRun::MakeNextStep(ChangeTurn* turn) {
   if (!seen || !at_rest) {
     AskDc(host, turn);
     if (turn->now - phase_began_ > RestDeadline(turn->view)) {
-      End(absl::InternalError(absl::StrCat("the cluster did not become idle, DC ", dc)), turn);
+      End(absl::InternalError(absl::StrCat("the cluster did not become idle in time; the DC is ", dc)), turn);
     }
     return;
   }
@@ -293,8 +293,8 @@ void ApplyRun::MakeNextStep(ChangeTurn* turn) {
   if (done_.contains(next.what) || done_.size() > kMostSteps) {
     const v1::CleanupResource& cleanup = next.action.cleanup_resource();
     return End(absl::InternalError(absl::StrCat("'", next.what, "' was completed but is needed again (", next.found,
-                                                "). Either something reverts it, a pcs command wrote back an older "
-                                                "copy of the configuration, or it fails each time",
+                                                "). Possible causes: something reverts the change, a pcs command wrote "
+                                                "back an older copy of the configuration, or the step fails each time",
                                                 FailureOn(turn->view, cleanup.resource(), cleanup.node()))),
                turn);
   }
@@ -414,15 +414,16 @@ void ApplyRun::Drain(ChangeTurn* turn) {
   const std::optional<absl::Status> drained = drain_->Drain(turn);
   if (!drained.has_value()) return;
   if (!drained->ok()) return End(*drained, turn);
-  turn->Say(
-      v1::RouteProgress::STATE_DONE, absl::StrCat("drain ", drain_->node()),
-      drain_->still_open().empty() ? "" : absl::StrCat("the instance is stopped although ", drain_->still_open()));
+  turn->Say(v1::RouteProgress::STATE_DONE, absl::StrCat("drain ", drain_->node()),
+            drain_->still_open().empty()
+                ? ""
+                : absl::StrCat("the instance will be stopped even though ", drain_->still_open()));
   IssueStep(turn);
 }
 
 void ApplyRun::IssueStep(ChangeTurn* turn) {
   const std::string dc = QuorateDc(turn->view);
-  if (dc.empty() && step_.host.empty()) return StartOver("there is no DC with quorum now", turn);
+  if (dc.empty() && step_.host.empty()) return StartOver("there is currently no DC with quorum", turn);
   if (!Tell(step_.host.empty() ? dc : step_.host, step_.action, turn)) return;
   has_acted_ = true;
   // On a copy on which this step may have been done by then, or not: it is tried there first where it is missing. Not
@@ -466,7 +467,7 @@ void ApplyRun::Act(ChangeTurn* turn) {
 
 void ApplyRun::Settle(ChangeTurn* turn) {
   const std::string dc = QuorateDc(turn->view);
-  if (dc.empty()) return StartOver("there is no DC with quorum now", turn);
+  if (dc.empty()) return StartOver("there is currently no DC with quorum", turn);
   const HostView& host = turn->view.nodes.at(dc);
   const v1::ClusterFact& cluster = host.report.cluster();
   const auto acted = turn->view.nodes.find(step_.host);

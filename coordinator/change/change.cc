@@ -162,8 +162,9 @@ std::optional<absl::Status> ActionList::AwaitChecks(ChangeTurn* turn) const {
              set.backend() == server.backend && set.server() == server.server;
     });
     if (!was_made_ready || InServiceSince(server, done_at_, checks_follow_)) continue;
-    missing = absl::StrCat(server.Name(), " was made ready, but the load balancer's check has not passed since",
-                           server.fact == nullptr ? "" : absl::StrCat("; it is ", StateWords(*server.fact)));
+    missing =
+        absl::StrCat(server.Name(), " was set to ready, but has not passed the load balancer's health check since then",
+                     server.fact == nullptr ? "" : absl::StrCat("; it is ", StateWords(*server.fact)));
     deadline = std::max(deadline, CheckDeadline(turn->view, server, done_at_));
   }
   if (missing.empty()) return absl::OkStatus();

@@ -82,7 +82,8 @@ std::string WhatIsLeft(const LbDrain& drain, const DrainProgress& progress, absl
   if (progress.is_in_state) return progress.load.Text();
   const bool all_reported = std::all_of(drain.servers.begin(), drain.servers.end(),
                                         [since](const LeasedServer& server) { return server.SeenSince(since); });
-  return all_reported ? "a load balancer reports a different state" : "its load balancers have not reported since";
+  return all_reported ? "a load balancer does not report the requested server state"
+                      : "not all of the node's load balancers have reported since the change";
 }
 
 }  // namespace
@@ -215,7 +216,7 @@ absl::Time ChangeDrain::LastConfirmedAt(const LbDrain& drain, const ActBook& boo
 
 StepResult ChangeDrain::CheckBeforeChange(const LbDrain& drain, const LeasedServer& server, ChangeTurn* turn) {
   // Servers are changed one after the other, so that a refusal leaves the remaining ones untouched.
-  if (&server != NextServer(drain, turn->book)) return StepResult::Waiting("the change of another server");
+  if (&server != NextServer(drain, turn->book)) return StepResult::Waiting("another server's state change to finish");
   absl::Status allowed;
   if (!limits_.with_consent && !server.stays_in_maint) {
     const std::optional<absl::Status> left = AskWhoIsLeft(server, LastConfirmedAt(drain, turn->book), turn);
@@ -268,7 +269,8 @@ StepResult ChangeDrain::AwaitVerification(const LbDrain& drain, KeptConnections 
     still_gets_requests_ = true;
     return StepResult::Failed(v1::StopRequested::CAUSE_CONNECTIONS, verdict.reason);
   }
-  return StepResult::DoneIf(verdict.state != DrainVerdict::kUndecided, "the node to see that no more requests arrive");
+  return StepResult::DoneIf(verdict.state != DrainVerdict::kUndecided,
+                            "the node to confirm that it no longer receives requests");
 }
 
 StepResult ChangeDrain::Disable(const LbDrain& drain, ChangeTurn* turn) {

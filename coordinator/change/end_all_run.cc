@@ -130,7 +130,7 @@ class EndPlan {
   void AddLock(const HostView& dc, const v1::CibEntryFact& lock) {
     const std::string what = absl::StrCat("lock of operation ", lock.operation_id());
     if (lock.holder() != view_.coordinator_uuid && FromProto(lock.ends_at()) > now_ && !take_over_) {
-      AddProblem(what, absl::StrCat("coordinator ", lock.holder(), " holds it until ",
+      AddProblem(what, absl::StrCat("coordinator ", lock.holder(), " holds the lock until ",
                                     absl::FormatTime("%H:%M:%SZ", FromProto(lock.ends_at()), absl::UTCTimeZone()),
                                     "; only if that coordinator is permanently lost, run 'jettyfleet takeover ",
                                     view_.cluster, " --why REASON'"));

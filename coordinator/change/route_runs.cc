@@ -119,9 +119,9 @@ std::optional<absl::Status> RestoreRun::Step(ChangeTurn* turn) {
             absl::StrCat(node_, " is in service at the other load balancers, but ", UnobservedText()));
       }
       turn->Say(v1::RouteProgress::STATE_DONE, absl::StrCat(node_, " is in service"),
-                list_->checks_follow()
-                    ? "every load balancer's own health check has now passed"
-                    : "every load balancer has it in rotation, but one has not yet confirmed a new health check");
+                list_->checks_follow() ? "every load balancer's own health check has now passed"
+                                       : "the node is in rotation on every load balancer, but one of them has not yet "
+                                         "reported a new health check");
       return absl::OkStatus();
     }
   }
@@ -141,8 +141,8 @@ absl::Status DrainRun::Out(ChangeTurn* turn) {
                                               " now; for details, run 'jettyfleet route show'"));
     }
     return absl::InternalError(absl::StrCat(node, " is in maint, but ", drain_.still_open(),
-                                            "; it stays in maint until its lease expires; to bring it back sooner, "
-                                            "run jettyfleet route restore --why TEXT ",
+                                            ". The node stays in maint until its lease expires; to bring it back "
+                                            "sooner, run jettyfleet route restore --why TEXT ",
                                             node));
   }
   std::string until;
@@ -152,9 +152,9 @@ absl::Status DrainRun::Out(ChangeTurn* turn) {
       until = absl::FormatTime(" until %H:%M:%SZ", FromProto(lease->ends_at()), absl::UTCTimeZone());
     }
   }
-  turn->Say(
-      v1::RouteProgress::STATE_DONE, absl::StrCat(node, " is out of service", until),
-      absl::StrCat("no connection is open; 'jettyfleet route restore --why TEXT ", node, "' brings it back sooner"));
+  turn->Say(v1::RouteProgress::STATE_DONE, absl::StrCat(node, " is out of service", until),
+            absl::StrCat("no connection is open; 'jettyfleet route restore --why TEXT ", node,
+                         "' returns the node to service before its lease expires"));
   return absl::OkStatus();
 }
 
@@ -179,9 +179,10 @@ std::optional<absl::Status> DrainRun::Step(ChangeTurn* turn) {
       const std::string& node = drain_.node();
       verdict_ = absl::FailedPreconditionError(absl::StrCat(
           out->message(), "; ",
-          drain_.was_already_leased() ? absl::StrCat("an earlier drain still holds ", node,
-                                                     " out; 'jettyfleet route restore --why TEXT ", node, "' ends it")
-                                      : absl::StrCat(node, " stays in service")));
+          drain_.was_already_leased()
+              ? absl::StrCat("an earlier drain still keeps ", node,
+                             " out of service; 'jettyfleet route restore --why TEXT ", node, "' ends that drain")
+              : absl::StrCat(node, " stays in service")));
     } else if (drain_.still_gets_requests()) {
       verdict_ = absl::InternalError(out->message());
     } else if (drain_.is_drained()) {
@@ -208,8 +209,9 @@ absl::Status ReconcileRun::End(const ReconcilePlan& plan, ChangeTurn* turn) cons
     if (!remark.as_meant) ++wrong;
   }
   if (wrong > 0) {
-    return absl::InternalError(absl::StrCat(wrong, " server", wrong == 1 ? " is" : "s are",
-                                            " not as described, see above; for details, run 'jettyfleet route show'"));
+    return absl::InternalError(
+        absl::StrCat(wrong, " server", wrong == 1 ? " is" : "s are",
+                     " not in line with the description (see above); for details, run 'jettyfleet route show'"));
   }
   turn->Say(is_settling() ? v1::RouteProgress::STATE_DONE : v1::RouteProgress::STATE_UNCHANGED,
             "load balancers as described", "");

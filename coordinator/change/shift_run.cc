@@ -65,10 +65,9 @@ std::optional<absl::Status> ShiftRun::DirectWalkEnded(ChangeTurn* turn) {
   const std::string what = "two-node test: one session, alternating";
   if (!why_not.empty()) {
     turn->Say(v1::RouteProgress::STATE_FAILED, what, why_not);
-    return absl::FailedPreconditionError(absl::StrCat("a session did not survive alternating between two nodes (",
-                                                      why_not,
-                                                      "), so no traffic was shifted; the description says that any "
-                                                      "node can answer any session"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "a test session did not survive when its requests alternated between two nodes (", why_not,
+        "), so no traffic was shifted. According to the description, any node should be able to serve any session"));
   }
   turn->Say(v1::RouteProgress::STATE_DONE, what, absl::StrCat(walked_->requests, " requests, the session was kept"));
   return std::nullopt;

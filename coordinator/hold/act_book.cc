@@ -97,7 +97,8 @@ std::string PurposeOf(const std::string& action_id) { return action_id.substr(0,
 
 absl::Status DoesNotFollow(const v1::JournalRecord& record, absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("journal record ", record.sequence(), " of operation ",
-                                                 record.operation_id(), " does not follow: ", why));
+                                                 record.operation_id(),
+                                                 " is inconsistent with the earlier records: ", why));
 }
 
 Goal JudgeGoal(const ActBook& book, const std::string& purpose, absl::Time fresh, bool seen) {

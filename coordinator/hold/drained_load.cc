@@ -35,8 +35,8 @@ bool DrainedLoad::IsOver(absl::Duration drained_for) const {
 std::string DrainedLoad::Text() const {
   if (connections_ > 0)
     return absl::StrCat(connections_, connections_ == 1 ? " connection is" : " connections are", " open");
-  if (is_change_pending_) return "the load balancer may not have noticed yet";
-  if (is_uncounted_) return "neither the load balancer nor the node's agent counts its connections";
+  if (is_change_pending_) return "the load balancer may not have noticed the drain yet";
+  if (is_uncounted_) return "neither the load balancer nor the node's agent counts the open connections";
   if (is_visited_) return absl::StrCat("a request arrived within the last ", absl::FormatDuration(time_.idle));
   return "no connection is open";
 }

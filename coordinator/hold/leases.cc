@@ -272,7 +272,7 @@ StepResult PursueUndo(const Lease& lease, bool until_checked, Reach* reach) {
     case LeaseState::kWaiting:
       reach->WakeAt(NextUndoAt(lease));
       reach->WakeAt(TidiedUntil(lease, reach->book));
-      return StepResult::Waiting("an undo to be answered or to become possible");
+      return StepResult::Waiting("a pending change to be undone");
     case LeaseState::kNeedsLook:
       reach->WakeAt(TidiedUntil(lease, reach->book));
       reach->Ask(*Undoer(lease, reach->view), FactFor(lease), kLbPoll, absl::InfiniteFuture());

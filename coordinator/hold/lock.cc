@@ -90,7 +90,7 @@ LockVerdict LookForLock(const IssuedAction& last, int attempts, absl::Duration t
     if (reach->now < deadline) return std::nullopt;
     return Verdict(v1::StopRequested::CAUSE_GATE,
                    absl::StrCat("the CIB could not be read on ", dc->host, " (", error.empty() ? "no answer" : error,
-                                "), so it is unknown who holds the cluster's lock; see the agent's log there: "
+                                "), so it is unknown who holds the cluster's lock; see the agent's log on that node: "
                                 "journalctl -u jettyfleet-agent"));
   }
   const v1::CibEntryFact* lock = FindLock(*dc);
@@ -116,9 +116,9 @@ bool IsOfEndedOperation(const v1::CibEntryFact& lock, const Reach& reach) {
 // `lock`: what the CIB holds instead; nullptr: none.
 std::string WhyLost(const v1::CibEntryFact* lock, const Reach& reach) {
   if (lock != nullptr && !IsOfEndedOperation(*lock, reach)) return HeldBy(*lock);
-  return absl::StrCat(lock == nullptr
-                          ? "it was removed from the CIB, or "
-                          : absl::StrCat("the CIB again has the lock of ", lock->operation_id(), ", which has ended: "),
+  return absl::StrCat(lock == nullptr ? "it was removed from the CIB, or "
+                                      : absl::StrCat("the lock of finished operation ", lock->operation_id(),
+                                                     " has reappeared in the CIB: "),
                       "a pcs command wrote back an older copy of the configuration");
 }
 

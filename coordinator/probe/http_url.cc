@@ -70,10 +70,10 @@ absl::StatusOr<HttpUrl> ParseHttpUrl(absl::string_view url) {
 
   const bool bracketed = absl::StartsWith(authority, "[");
   const std::size_t host_end = bracketed ? authority.find(']') : authority.find(':');
-  if (bracketed && host_end == absl::string_view::npos) return Wrong(url, "its address has no closing bracket");
+  if (bracketed && host_end == absl::string_view::npos) return Wrong(url, "the IPv6 address has no closing bracket");
   parsed.host = std::string(bracketed ? authority.substr(1, host_end - 1) : authority.substr(0, host_end));
   if (bracketed ? !IsAddress(AF_INET6, parsed.host) : !IsHost(parsed.host)) {
-    return Wrong(url, "the host is neither a name nor an address");
+    return Wrong(url, "the host is not a valid host name or IP address");
   }
   const std::size_t after_host = bracketed ? host_end + 1 : host_end;
   const absl::string_view port = after_host < authority.size() ? authority.substr(after_host) : absl::string_view();

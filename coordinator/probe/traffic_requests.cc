@@ -24,13 +24,13 @@ absl::StatusOr<std::string> ReadCredentials(const std::string& directory, const 
   absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxCredentialsBytes);
   if (!text.ok()) {
     return CredentialsError(absl::StrCat(text.status().message(),
-                                         "; write USER:PASSWORD or a token to it, and run 'chmod 711 ", directory,
-                                         "; chown jettyfleet ", path, "; chmod 600 ", path, "'"));
+                                         "; write USER:PASSWORD or a token to that file, and run 'chmod 711 ",
+                                         directory, "; chown jettyfleet ", path, "; chmod 600 ", path, "'"));
   }
   struct stat file = {};
   if (stat(path.c_str(), &file) != 0 || (file.st_mode & (S_IRWXG | S_IRWXO)) != 0) {
-    return CredentialsError(
-        absl::StrCat(path, ": others can read it; run 'chown jettyfleet ", path, "; chmod 600 ", path, "'"));
+    return CredentialsError(absl::StrCat(path, ": other users can read this file; run 'chown jettyfleet ", path,
+                                         "; chmod 600 ", path, "'"));
   }
   return text;
 }

@@ -39,7 +39,7 @@ absl::Status CheckPattern(const char* field, const std::string& pattern, std::un
 
 absl::Status CheckRange(const char* field, uint32_t value, uint32_t most) {
   if (value <= most) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("traffic ", field, " is ", value, " and may be at most ", most));
+  return absl::InvalidArgumentError(absl::StrCat("traffic ", field, " is ", value, "; the maximum is ", most));
 }
 
 std::string FindGroup(const RE2* pattern, const std::string& body) {
@@ -60,9 +60,9 @@ absl::Status TrustAuthorities(const std::string& file, std::unique_ptr<boost::as
     (*tls)->load_verify_file(file, error);
   }
   if (!error) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat("traffic authorities ", file.empty() ? "of the system" : file,
-                                                 ": cannot be read as PEM certificates (", error.message(),
-                                                 "); give a file on the coordinator's host that its user can read"));
+  return absl::InvalidArgumentError(absl::StrCat(
+      "traffic authorities ", file.empty() ? "of the system" : file, ": cannot be read as PEM certificates (",
+      error.message(), "); specify a file on the coordinator's host that the coordinator can read"));
 }
 
 absl::StatusOr<TrafficSettings> CheckTraffic(const v1::TrafficDescription& description,

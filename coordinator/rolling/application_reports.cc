@@ -89,11 +89,11 @@ std::string RemarkOnGuessedProbeUrl(const Operation& operation, const ClusterVie
   const std::string& name = operation.spec.resource();
   const OwnTraffic own = TrafficOf(view.description, name);
   if (!own.is_guessed || !operation.Touched()) return "";
-  const std::string advice = absl::StrCat("; describe 'traffic' for the resource ", name);
+  const std::string advice = absl::StrCat("; add 'traffic' to the description of resource ", name);
   const std::string why = WhyExemptFromErrorBudget(operation, view, traffic, name);
   if (!why.empty()) return absl::StrCat("the effect on clients of ", name, " is unknown, because ", why, advice);
-  return absl::StrCat("clients of ", name, " were measured at ", own.traffic.url(), ", its health check URL", advice,
-                      " if they use another URL");
+  return absl::StrCat("the effect on clients of ", name, " was measured at ", own.traffic.url(),
+                      ", its health check URL", advice, " if clients use a different URL");
 }
 
 }  // namespace jettyfleet

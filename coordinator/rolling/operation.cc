@@ -19,7 +19,7 @@ NodeVisit* FindVisit(Operation* operation, const std::string& node) {
 
 absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
   if (!IsOperationId(record.operation_id())) {
-    return DoesNotFollow(record, "its id is not lower-case letters, digits and dashes (at most 40)");
+    return DoesNotFollow(record, "the operation id must consist of at most 40 lower-case letters, digits and dashes");
   }
   operation->id = record.operation_id();
   operation->cluster = record.cluster();
@@ -190,7 +190,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     return DoesNotFollow(record, begins ? "the operation has already begun" : "the operation has not begun");
   }
   if (!begins && record.operation_id() != operation->id)
-    return DoesNotFollow(record, "it belongs to another operation");
+    return DoesNotFollow(record, "the record belongs to another operation");
   if (operation->end.has_value()) return DoesNotFollow(record, "the operation has ended");
 
   switch (record.kind_case()) {
@@ -272,7 +272,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kRouteBegan:
     case v1::JournalRecord::kRouteEnded:
     case v1::JournalRecord::KIND_NOT_SET:
-      return DoesNotFollow(record, "it is not an operation's record");
+      return DoesNotFollow(record, "this type of record does not belong to an operation");
   }
   return DoesNotFollow(record, "its kind is unknown");
 }

@@ -80,7 +80,7 @@ std::vector<std::string> BroughtBack(const Operation& operation) {
     });
     if (!lease.in_cib() || !again) continue;
     remarks.push_back(absl::StrCat(lease.id,
-                                   " was in the CIB again after it had been removed, and was removed again: a pcs "
+                                   " reappeared in the CIB and had to be removed a second time: a pcs "
                                    "command may have written back an older copy of the configuration"));
   }
   return remarks;
@@ -204,7 +204,7 @@ const char* ExplainSessionCounts(const v1::TrafficSummary& traffic) {
     return "Without a session store, Jetty keeps sessions in memory, so they are lost when their node leaves, even if "
            "no request fails";
   }
-  return "It is unknown what became of sessions from before the coordinator's restart";
+  return "It is unknown whether sessions created before the coordinator's restart survived";
 }
 
 bool DoSessionCountsNeedRemark(const Operation& operation, const v1::TrafficSummary& traffic) {
@@ -234,9 +234,10 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
     remarks.push_back(
         "no traffic was sent, because the description has no traffic.url, so the effect on clients is unknown");
   } else if (TrafficOf(view.description, operation.spec.resource()).traffic.url().empty()) {
-    remarks.push_back(absl::StrCat("no traffic was sent to ", operation.spec.resource(),
-                                   ", because it has none of its own in the description, so the effect on its clients "
-                                   "is unknown"));
+    remarks.push_back(
+        absl::StrCat("no traffic was sent to ", operation.spec.resource(),
+                     ", because the description has no 'traffic' for this resource, so the effect on its clients "
+                     "is unknown"));
   } else if (operation.Touched() && !KeepsNoSessions(operation, view) &&
              DoSessionCountsNeedRemark(operation, traffic)) {
     remarks.push_back(absl::StrCat("sessions: ", traffic.sessions_kept(), " kept, ", traffic.sessions_moved(),
@@ -260,20 +261,21 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
     const bool known = visit.predicted->error().empty();
     if (known && visit.predicted->has_on_return()) continue;
     remarks.push_back(
-        known ? absl::StrCat("Pacemaker's reaction to the return of ", visit.node,
-                             " was not predicted, because the DC's agent is older than the coordinator; update it")
-              : absl::StrCat("Pacemaker's reaction on ", visit.node,
-                             " could not be predicted: ", visit.predicted->error()));
+        known
+            ? absl::StrCat("Pacemaker's reaction to the return of ", visit.node,
+                           " was not predicted, because the DC's agent is older than the coordinator; update the agent")
+            : absl::StrCat("Pacemaker's reaction on ", visit.node,
+                           " could not be predicted: ", visit.predicted->error()));
   }
   if (operation.resumes > 0) {
     remarks.push_back(absl::StrCat("the coordinator was restarted during the operation (", operation.resumes,
                                    operation.resumes == 1 ? " time" : " times",
-                                   "), so the traffic counts omit the requests sent before that"));
+                                   "), so the traffic counts omit the requests sent before the restart"));
   }
   if (const std::vector<std::string> nodes = NodesWithLostLatencyBaseline(operation, traffic); !nodes.empty()) {
     remarks.push_back(absl::StrCat("--budget-slower was not checked on ", absl::StrJoin(nodes, ", "),
-                                   ", because the coordinator's restart lost the response times from before the "
-                                   "change; compare them yourself"));
+                                   ", because the baseline response times were lost when the coordinator restarted; "
+                                   "compare the response times manually"));
   }
   if (operation.alerts_unwatched.has_value()) remarks.push_back(UnwatchedAlertsRemark(*operation.alerts_unwatched));
   if (operation.cut_offs > 0) {
@@ -295,25 +297,26 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
   }
   for (const auto& [host, record] : view.hosts_out) {
     if (view.nodes.contains(host)) continue;
-    remarks.push_back(absl::StrCat("load balancer ", host, " is out, and was not drained"));
+    remarks.push_back(
+        absl::StrCat("load balancer ", host, " is marked as out of service, so its servers were not drained"));
   }
   for (const NodeVisit& visit : operation.visits) {
     if (visit.HasReached(v1::NODE_STEP_DRAIN_UNVERIFIED)) {
       remarks.push_back(absl::StrCat("the drain of ", visit.node, " was not verified, because its agent did not report ",
-                                     "whether requests still arrived; it may be too old, or lack CAP_NET_RAW"));
+                                     "whether requests still arrived; the agent may be too old, or lack CAP_NET_RAW"));
     }
     for (const v1::AddressMove& move : visit.report.addresses()) {
-      remarks.push_back(absl::StrCat(move.resource(), " (", move.address(), "), where clients connect, ",
-                                     move.has_away() ? "had left " : "was to leave ", visit.node,
-                                     " before anything there was drained",
-                                     move.has_away() ? absl::StrCat(", in ", absl::FormatDuration(absl::Trunc(
-                                                           FromProto(move.away()), absl::Milliseconds(100))))
-                                                     : ""));
+      remarks.push_back(absl::StrCat(
+          move.resource(), " (", move.address(), "), the address that clients connect to, ",
+          move.has_away() ? "moved off " : "was due to move off ", visit.node, " before the node was drained",
+          move.has_away() ? absl::StrCat("; the move took ", absl::FormatDuration(absl::Trunc(FromProto(move.away()),
+                                                                                              absl::Milliseconds(100))))
+                          : ""));
     }
   }
   for (const NodeVisit& visit : operation.visits) {
     if (visit.instance_went_to.empty()) continue;
-    remarks.push_back(absl::StrCat("the instance of ", visit.node, " stayed on ", visit.instance_went_to));
+    remarks.push_back(absl::StrCat("the instance that moved off ", visit.node, " stayed on ", visit.instance_went_to));
   }
   for (const NodeVisit& visit : operation.visits) {
     if (!visit.report.restarted_by_systemd()) continue;
@@ -332,7 +335,8 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
                               operation.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK &&
                               (HasNotHelped(operation) || StoppedAfterRepairs(operation));
   if (omits_rollback) {
-    remarks.emplace_back("no rollback follows, because the previous release did not serve on those nodes either");
+    remarks.emplace_back(
+        "the changed nodes are not rolled back, because they were not serving with the previous release either");
   } else if (std::string pause = PauseRemark(operation, Outcome(operation)); !pause.empty()) {
     remarks.push_back(std::move(pause));
   }

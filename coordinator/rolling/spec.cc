@@ -91,8 +91,8 @@ absl::Status CheckParts(const v1::RolloutSpec& rollout) {
     if (part.target().empty()) {
       return absl::InvalidArgumentError(
           absl::StrCat("the path of ", part.name(),
-                       " on the nodes is unknown; describe it under identity.archives or configuration, and push it "
-                       "under the name that it has there"));
+                       " on the nodes is unknown; list it under identity.archives or configuration in the description, "
+                       "and push it under the same name"));
     }
     if (!targets.insert(part.target()).second) {
       return absl::InvalidArgumentError(absl::StrCat(part.name(), " is deployed at ", part.target(),
@@ -105,12 +105,12 @@ absl::Status CheckParts(const v1::RolloutSpec& rollout) {
 absl::Status CheckArchive(const v1::RolloutSpec& rollout) {
   if (rollout.name().empty() || rollout.version().empty()) {
     return absl::InvalidArgumentError(
-        "the archive's name or version is missing; give both, or only restart with --restart");
+        "the archive's name or version is missing; specify both, or use --restart to restart without deploying");
   }
   if (rollout.target().empty()) {
     return absl::InvalidArgumentError(
-        "the archive's path on the nodes is unknown; give it with --target, or list it under "
-        "identity.archives; if several are listed there, push the archive under the name of its file or link");
+        "the archive's path on the nodes is unknown; specify the path with --target, or list it under "
+        "identity.archives. If several paths are listed, push the archive under the name of its file or link");
   }
   if (rollout.sha256().empty() || rollout.size() == 0) {
     return absl::InvalidArgumentError(
@@ -168,7 +168,7 @@ absl::Status CheckTask(const v1::DrillSpec& spec) {
   const v1::TaskSpec& task = rollout.task();
   const absl::Duration by_hand = FromProto(task.by_hand());
   if (task.has_by_hand() && (by_hand < absl::Minutes(1) || by_hand > kLongestByHand)) {
-    return absl::InvalidArgumentError(absl::StrCat("the requested time out of service is ",
+    return absl::InvalidArgumentError(absl::StrCat("the requested out-of-service period is ",
                                                    absl::FormatDuration(by_hand), "; the allowed range is 1m to 744h"));
   }
   if (task.has_by_hand() && spec.nodes_size() != 1) {
@@ -178,7 +178,8 @@ absl::Status CheckTask(const v1::DrillSpec& spec) {
     return absl::InvalidArgumentError(absl::StrCat("a task name must be ", kTaskNameForm));
   }
   if (rollout.restart_only() || !rollout.name().empty() || !rollout.version().empty() || !rollout.target().empty()) {
-    return absl::InvalidArgumentError("a rollout of a task changes no archive; leave out --archive and --restart");
+    return absl::InvalidArgumentError(
+        "a rollout that runs a task cannot also deploy or restart; leave out --archive and --restart");
   }
   if (!v1::RebootPolicy_IsValid(task.reboot())) {
     return absl::InvalidArgumentError("reboot must be if-needed, always or never");
@@ -238,7 +239,7 @@ absl::Status CheckRolloutSpec(const v1::ClusterDescription& description, const v
     if (absl::Status task = CheckTask(spec); !task.ok()) return task;
   } else if (rollout.restart_only()) {
     if (!rollout.name().empty() || !rollout.version().empty() || !rollout.target().empty()) {
-      return absl::InvalidArgumentError("a restart changes no archive; leave out the archive or --restart");
+      return absl::InvalidArgumentError("a restart does not deploy an archive; omit either the archive or --restart");
     }
   } else if (!rollout.rolls_back().empty()) {
     if (absl::Status back = CheckBackTo(spec); !back.ok()) return back;
@@ -364,7 +365,8 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
                                 : absl::StrCat("unknown resource '", spec.resource(), "'; ", known));
   }
   if (!TraitsOf(spec).known) {
-    return absl::InvalidArgumentError("unknown scenario; the coordinator is older than the client, so update it");
+    return absl::InvalidArgumentError(
+        "unknown scenario; the coordinator is older than the client, so update the coordinator");
   }
   if (absl::Status rollout = CheckRolloutSpec(description, spec); !rollout.ok()) return rollout;
   if (TraitsOf(spec).may_fence && !spec.allow_fencing()) {
@@ -372,7 +374,7 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
                                                    " may get a node fenced; allow it with --allow-fencing"));
   }
   if (TraitsOf(spec).aimed_at_dc && spec.nodes_size() > 0) {
-    return absl::InvalidArgumentError("scenario dc-loss always hits the DC; leave out --node");
+    return absl::InvalidArgumentError("scenario dc-loss always targets the DC; leave out --node");
   }
   const bool kills_daemon = spec.scenario() == v1::SCENARIO_DAEMON_KILL || spec.scenario() == v1::SCENARIO_DC_LOSS;
   if (spec.daemon() != v1::KillDaemon::DAEMON_UNSPECIFIED && (!kills_daemon || *DaemonName(spec.daemon()) == '\0')) {

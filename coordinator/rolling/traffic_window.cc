@@ -77,9 +77,10 @@ bool ServesForNext(const Operation& operation, const NodeVisit& visit) {
 std::string NobodysFault(const v1::TrafficSummary& traffic) {
   std::string words;
   if (const uint64_t limited = CountOf(traffic, "rate_limited"); limited > 0) {
-    absl::StrAppend(&words, "; ", limited,
-                    " were answered 429 (too many requests), because the load balancer limits the coordinator's "
-                    "address; exempt that address, or decrease traffic.requests_per_second");
+    absl::StrAppend(
+        &words, "; ", limited,
+        " were answered with 429 (too many requests), because the load balancer rate-limits the coordinator's "
+        "address; exempt that address, or decrease traffic.requests_per_second");
   }
   if (const uint64_t untrusted = CountOf(traffic, "tls"); untrusted > 0) {
     absl::StrAppend(
@@ -97,9 +98,10 @@ std::string WhyNoAnswer(const std::string& url, const v1::TrafficSummary* traffi
   if (traffic == nullptr || traffic->answered_instead().empty()) {
     return absl::StrCat("no request was answered at ", url, "; check traffic.url in the description");
   }
-  return absl::StrCat("no request reached the application at ", url, ": the load balancer itself answered (",
-                      traffic->answered_instead(),
-                      "); set traffic.url to an address at which the application answers, or remove traffic");
+  return absl::StrCat(
+      "no request reached the application at ", url, ": the load balancer itself answered (",
+      traffic->answered_instead(),
+      "); set traffic.url to an address at which the application answers, or remove 'traffic' from the description");
 }
 
 std::string NotMeasured(const std::string& node, const v1::TrafficSummary& baseline) {
@@ -107,8 +109,8 @@ std::string NotMeasured(const std::string& node, const v1::TrafficSummary& basel
   for (const auto& [other, latency] : baseline.by_node()) answers += latency.answers();
   if (answers < kManyAnswers || baseline.by_node().contains(node)) return "";
   return absl::StrCat(node, " answered none of ", answers,
-                      " requests before it was taken out: the load balancer sends the coordinator to other nodes, as "
-                      "'balance source' does, so the effect on clients of ",
+                      " requests before it was taken out: the load balancer routes the test traffic to other nodes (as "
+                      "happens with 'balance source'), so the effect on clients of ",
                       node, " is unknown");
 }
 

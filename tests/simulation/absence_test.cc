@@ -76,7 +76,7 @@ std::vector<std::string> CheckTimes(const SimSetup& setup, SimWorld* world) {
       violations.push_back(absl::StrCat("ended while ", serving, " nodes served"));
     }
     for (const std::string& remark : event.record.operation_ended().remarks()) {
-      if (absl::StrContains(remark, "may still serve")) violations.push_back(remark);
+      if (absl::StrContains(remark, "are still allowed to run")) violations.push_back(remark);
     }
     if (ended) break;
     if (!event.record.has_node_ended()) continue;

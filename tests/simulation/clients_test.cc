@@ -76,7 +76,8 @@ TEST(Streams, TheBudgetEndsARolloutBeforeTheStopAndBlamesNoRelease) {
   const ClientsRun run =
       RunWithClients({.scenario = v1::SCENARIO_ROLLOUT, .clients = {.streams = 2}, .most_cut_connections = 3});
   EXPECT_EQ(run.end.state(), v1::OPERATION_STATE_ABORTED);
-  EXPECT_THAT(run.end.reason(), testing::HasSubstr("would cut 2 connections that outlasted the drain, after 2"));
+  EXPECT_THAT(run.end.reason(),
+              testing::HasSubstr("would cut 2 connections still open after the drain, in addition to 2"));
   EXPECT_THAT(run.evicted, testing::SizeIs(1));
   ASSERT_THAT(run.nodes, testing::SizeIs(2));
   EXPECT_EQ(run.nodes[1].cut_connections(), 0u);

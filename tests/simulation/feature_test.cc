@@ -273,7 +273,8 @@ TEST(OtherBalancers, TheNextNodeWaitsUntilTheLastOneGetsRequestsAgain) {
     notify();
   };
   world.Run();
-  EXPECT_THAT(CheckCalm(setup, &world), Contains(HasSubstr("has had no request through the load balancer for 3m")));
+  EXPECT_THAT(CheckCalm(setup, &world),
+              Contains(HasSubstr("has received no request through the load balancer for 3m")));
   int faults = 0;
   for (const HistoryEvent& event : world.history().events()) {
     faults += event.kind == HistoryEvent::kBegun && event.action.has_freeze_unit();

@@ -88,7 +88,7 @@ TEST(SmokeTrial, OneFailingNodeStopsAPatchNightButNotADeployment) {
   EXPECT_EQ(RunToEnd(&deployment).state(), v1::OPERATION_STATE_PASSED);
   setup.rollout = SimSetup::Rollout::kTask;
   SimWorld patch_night(setup);
-  EXPECT_THAT(RunToEnd(&patch_night).reason(), HasSubstr("node-02 fails the smoke test before any change"));
+  EXPECT_THAT(RunToEnd(&patch_night).reason(), HasSubstr("node-02 already fails the smoke test before any change"));
 }
 
 TEST(SmokeTrial, AnImplicitTestThatDoesNotWorkIsLeftOutWithARemark) {

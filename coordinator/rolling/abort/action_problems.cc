@@ -40,9 +40,10 @@ std::string DescribeEvictionBackInCib(const Operation& operation, const HostView
   // An eviction that is still in the CIB is no problem in the state RESTORE, which repeats the removal until it is
   // gone.
   if (FindCibEntry(dc, lease.id) == nullptr || StateOfNode(operation, lease.node) == v1::NODE_STEP_RESTORE) return "";
-  return absl::StrCat(lease.id, ", which kept ", lease.node,
-                      " out and had been removed, is in the CIB again: a pcs command wrote back an older copy of the "
-                      "configuration");
+  return absl::StrCat(
+      lease.id, ", which kept ", lease.node,
+      " out of service, was removed but has reappeared in the CIB: a pcs command wrote back an older copy of the "
+      "configuration");
 }
 
 std::string DescribeEvictionMissingFromCib(const Operation& operation, const ClusterView& view, const HostView& dc,
@@ -54,9 +55,9 @@ std::string DescribeEvictionMissingFromCib(const Operation& operation, const Clu
   const bool has_ended_regularly =
       lease.acts.back()->of_past_visit || dc.fresh.cib >= lease.earliest_end || EndedInSilence(operation, lease, view);
   if (!is_needed || has_ended_regularly || FindCibEntry(dc, lease.id) != nullptr) return "";
-  return absl::StrCat(
-      lease.id, ", which keeps ", lease.node,
-      " out, is gone from the CIB: it was removed, or a pcs command wrote back an older copy of the configuration");
+  return absl::StrCat(lease.id, ", which keeps ", lease.node,
+                      " out of service, is gone from the CIB: it was removed, or a pcs command wrote back an older "
+                      "copy of the configuration");
 }
 
 }  // namespace
@@ -80,7 +81,7 @@ std::string ClockProblem(const Operation& operation) {
     if (ended < action.issued_at - kClockTolerance || ended > action.ended_at + kClockTolerance) {
       return absl::StrCat("the clock of ", action.host, " is off by ",
                           absl::FormatDuration(absl::Trunc(ended - action.ended_at, absl::Seconds(1))),
-                          "; correct it, because lease expiry depends on it");
+                          "; correct the clock, because lease expiry depends on it");
     }
   }
   return "";

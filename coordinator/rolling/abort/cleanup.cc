@@ -192,7 +192,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {
-    if (IsChanging(operation, node)) return StepResult::Waiting("a switch of the release to end");
+    if (IsChanging(operation, node)) return StepResult::Waiting("a node to finish switching releases");
   }
 
   const CleanupPlan plan = PlanCleanup(run, *context);
@@ -210,7 +210,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
       context->Ask(*host, Reach::Fact::kUnits, kClusterPoll);
     }
     PollRecovery(run, context);
-    return StepResult::Waiting("the node to say whether its task has begun");
+    return StepResult::Waiting("the node to report whether its task has started");
   }
   RETURN_UNLESS_DONE(AwaitInstanceAndClearFaultFailures(run, plan, undo.done(), context));
   if (!plan.stays_out && context->now < plan.wait_until && DoesNodeServeAgain(run, *context)) {

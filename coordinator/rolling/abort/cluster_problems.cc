@@ -53,7 +53,7 @@ std::string NodeStatusProblem(const Operation& operation, const ClusterView& vie
   if (node.unclean()) return absl::StrCat("node ", name, " is unclean");
   if (WasOfflineAtBaseline(operation, run, name)) return "";
   if (!node.online()) return absl::StrCat("node ", name, " went offline");
-  if (node.pending()) return absl::StrCat("node ", name, " left and is joining again");
+  if (node.pending()) return absl::StrCat("node ", name, " left the cluster and is rejoining");
   if (MayStandBy(view.description, name)) return "";
   if (node.maintenance()) return absl::StrCat("node ", name, " was put into maintenance");
   // A patch night also covers nodes that an operator had put into standby, so standby is tolerated on nodes that had no
@@ -139,10 +139,10 @@ std::string CapacityProblem(const Operation& operation, const ClusterView& view,
     const int peers = CountPeersNotKnownDown(view, dc->report.cluster(), application, run.node);
     if (peers >= application.min_serving) continue;
     if (application.is_own) {
-      return absl::StrCat("only ", peers, " other instances serve, min_serving is ", application.min_serving);
+      return absl::StrCat("only ", peers, " other instances are serving, but min_serving is ", application.min_serving);
     }
     return absl::StrCat("only ", peers, " other instances of ", application.resource->name(),
-                        " serve, its min_serving is ", application.min_serving);
+                        " are serving, but its min_serving is ", application.min_serving);
   }
   return "";
 }

@@ -42,9 +42,9 @@ StepResult AwaitFinalAlerts(StepContext* context) {
   }
   const absl::Time deadline = end + FromProto(operation.spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("a response from Prometheus after the last node");
+  if (context->now < deadline) return StepResult::Waiting("Prometheus to answer the final alert query");
   if (operation.alerts_unwatched.has_value()) return StepResult::Done();
-  return context->RecordAlertsUnwatched("Prometheus did not answer after the last node");
+  return context->RecordAlertsUnwatched("Prometheus did not answer the final alert query");
 }
 
 // Returns why it is unknown whether an alert fires, or "" if that is known or does not matter.

@@ -65,7 +65,7 @@ void Findings::Add(v1::AuditFinding::Verdict verdict, const std::string& node, c
 
 const HostView* HeardNode(const std::string& node, AuditCase* audit) {
   const HostView* const host = ConnectedNode(audit->now.view, node);
-  if (host == nullptr) audit->findings.Unknown(node, "its agent is not connected");
+  if (host == nullptr) audit->findings.Unknown(node, "the agent is not connected");
   return host;
 }
 
@@ -85,7 +85,7 @@ const v1::CibFact* SeenCib(AuditCase* audit) {
   if (dc == nullptr) return nullptr;
   const v1::CibFact& cib = dc->report.cib();
   if (dc->fresh.cib >= audit->now.since && cib.error().empty()) return &cib;
-  audit->findings.Unknown(dc->host, cib.error().empty() ? "its CIB has not been read yet" : cib.error());
+  audit->findings.Unknown(dc->host, cib.error().empty() ? "the node's CIB has not been read yet" : cib.error());
   return nullptr;
 }
 

@@ -36,24 +36,25 @@ void AuditBalancers(AuditCase* audit) {
     if (NeedsNoReport(audit->now.view, described)) continue;
     const HostView* const host = ConnectedLoadBalancer(audit->now.view, described.host());
     if (host == nullptr) {
-      audit->findings.Unknown(described.host(), "its agent is not connected");
+      audit->findings.Unknown(described.host(), "the agent is not connected");
       continue;
     }
     if (host->fresh.lb_servers < audit->now.since) {
-      audit->findings.Unknown(described.host(), "it has not reported its servers' states yet");
+      audit->findings.Unknown(described.host(), "the load balancer has not reported the state of its servers yet");
       continue;
     }
     for (const v1::LeaseFact* const held : LeasesOnServers(audit->now.view, *host)) {
       const v1::LeaseFact& lease = *held;
       if (lease.operation_id() != audit->expected.operation_id) continue;
       if (audit->expected.kept_leases.count(lease.id()) > 0) {
-        audit->findings.Remark(described.host(), absl::StrCat("it keeps ", lease.target(),
+        audit->findings.Remark(described.host(), absl::StrCat("the load balancer keeps ", lease.target(),
                                                               " out of rotation on purpose"));
         continue;
       }
-      audit->findings.Fail(described.host(),
-                           absl::StrCat("it still keeps ", lease.target(), " out of service, by lease ", lease.id()),
-                           absl::StrCat("run 'jettyfleet restore ", audit->now.view.cluster, "'"));
+      audit->findings.Fail(
+          described.host(),
+          absl::StrCat("the load balancer still keeps ", lease.target(), " out of service under lease ", lease.id()),
+          absl::StrCat("run 'jettyfleet restore ", audit->now.view.cluster, "'"));
     }
     for (const v1::AuditBaseline::Server& server : audit->baseline.servers()) {
       if (server.host() == described.host() && server.backend() == described.backend()) {

@@ -19,7 +19,7 @@ std::string NotSeen(const AuditObservations& now, const std::string& node) {
     return absl::StrCat("node ", node,
                         " did not report a digest of its CIB; its agent may be older than the coordinator");
   }
-  return now.leftovers.count(node) > 0 ? "" : absl::StrCat("node ", node, " has not been checked for leftovers");
+  return now.leftovers.count(node) > 0 ? "" : absl::StrCat("node ", node, " has not been checked for leftover changes");
 }
 
 void AddInstances(const v1::ClusterFact& fact, v1::AuditBaseline* baseline) {

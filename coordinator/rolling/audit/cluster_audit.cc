@@ -17,29 +17,31 @@ void JudgeState(const v1::ClusterNodeFact& before, const v1::ClusterNodeFact& no
                 Findings* findings) {
   const std::string& name = now.name();
   const std::string look = absl::StrCat("see 'crm_mon -1' and Pacemaker's log on ", name);
-  if (now.unclean() && !before.unclean()) findings->Fail(name, "it is unclean", look);
+  if (now.unclean() && !before.unclean()) findings->Fail(name, "the node is unclean", look);
   if (now.pending() && !before.pending()) {
-    findings->Unknown(name, "it is still joining");
+    findings->Unknown(name, "the node is still joining");
   } else if (now.online() != before.online()) {
-    findings->Fail(name, now.online() ? "it is online, but was offline before" : "it is offline", look);
+    findings->Fail(name, now.online() ? "the node is online, but was offline before" : "the node is offline", look);
   }
   if (now.standby() != before.standby()) {
     if (by_operator) {
-      findings->Remark(name, "it was put into standby outside jettyfleet during the operation; it is left unchanged");
+      findings->Remark(name,
+                       "the node was put into standby outside jettyfleet during the operation, and is left in standby");
     } else if (now.standby()) {
-      findings->Fail(name, "it is still in jettyfleet's standby", "run 'jettyfleet restore'");
+      findings->Fail(name, "jettyfleet put the node into standby, and it is still in standby",
+                     "run 'jettyfleet restore'");
     } else {
-      findings->Remark(name, "its standby was ended outside jettyfleet during the operation");
+      findings->Remark(name, "the node was taken out of standby outside jettyfleet during the operation");
     }
   }
   if (now.standby_onfail() && !before.standby_onfail()) {
-    findings->Fail(name, "Pacemaker has put it into standby after a failure", look);
+    findings->Fail(name, "Pacemaker has put the node into standby after a failure", look);
   }
   if (now.maintenance() != before.maintenance()) {
-    findings->Fail(name, now.maintenance() ? "it is in maintenance" : "it is no longer in maintenance",
-                   "find out what changed this");
+    findings->Fail(name, now.maintenance() ? "the node is in maintenance" : "the node is no longer in maintenance",
+                   "find out who or what made this change");
   }
-  if (now.shutdown() && !before.shutdown()) findings->Fail(name, "it is shutting down", look);
+  if (now.shutdown() && !before.shutdown()) findings->Fail(name, "the node is shutting down", look);
 }
 
 void JudgeStates(AuditCase* audit) {
@@ -53,21 +55,21 @@ void JudgeStates(AuditCase* audit) {
   for (const v1::ClusterNodeFact& before : audit->baseline.nodes()) {
     const v1::ClusterNodeFact* const now = FindMember(fact.nodes(), before.name());
     if (now == nullptr) {
-      audit->findings.Fail(before.name(), "it is no longer a member of the cluster", "see 'pcs status nodes'");
+      audit->findings.Fail(before.name(), "the node is no longer a member of the cluster", "see 'pcs status nodes'");
     } else {
       JudgeState(before, *now, by_operator.count(before.name()) > 0, &audit->findings);
     }
   }
   for (const v1::ClusterNodeFact& now : fact.nodes()) {
     if (FindMember(audit->baseline.nodes(), now.name()) == nullptr) {
-      audit->findings.Remark(now.name(), "it joined the cluster during the operation");
+      audit->findings.Remark(now.name(), "the node joined the cluster during the operation");
     }
   }
   if (fact.maintenance_mode() != audit->baseline.maintenance_mode()) {
     audit->findings.Fail("",
                          fact.maintenance_mode() ? "the cluster is in maintenance mode"
                                                  : "the cluster is no longer in maintenance mode",
-                         "find out what changed this");
+                         "find out who or what made this change");
   }
 }
 
@@ -76,7 +78,7 @@ const v1::ClusterFact* SeenBy(const std::string& node, AuditCase* audit) {
   const HostView* const host = HeardNode(node, audit);
   if (host == nullptr) return nullptr;
   if (host->fresh.cluster < audit->now.since) {
-    audit->findings.Unknown(node, "it has not reported its view of the cluster yet");
+    audit->findings.Unknown(node, "the node has not reported its view of the cluster yet");
     return nullptr;
   }
   return &host->report.cluster();
@@ -84,22 +86,24 @@ const v1::ClusterFact* SeenBy(const std::string& node, AuditCase* audit) {
 
 void JudgePartition(AuditCase* audit) {
   audit->findings.Begin("one-partition");
-  const std::string remedy = "see 'corosync-quorumtool -s' and 'corosync-cfgtool -n' there";
+  const std::string remedy = "see 'corosync-quorumtool -s' and 'corosync-cfgtool -n' on that node";
   for (const v1::ClusterNodeFact& before : audit->baseline.nodes()) {
     const v1::ClusterFact* const fact = SeenBy(before.name(), audit);
     if (fact == nullptr) continue;
     if (fact->connected() == v1::ANSWER_NO) {
-      audit->findings.Fail(before.name(), "it is not connected to the cluster", remedy);
+      audit->findings.Fail(before.name(), "the node is not connected to the cluster", remedy);
     } else if (fact->quorum().quorate() == v1::ANSWER_NO) {
-      audit->findings.Fail(before.name(), "it has no quorum", remedy);
+      audit->findings.Fail(before.name(), "the node has no quorum", remedy);
     } else if (fact->connected() != v1::ANSWER_YES || fact->quorum().quorate() != v1::ANSWER_YES) {
       audit->findings.Unknown(
-          before.name(), absl::StrCat("it cannot tell whether it has quorum: ", fact->error(), fact->quorum().error()));
+          before.name(),
+          absl::StrCat("the node cannot determine whether it has quorum: ", fact->error(), fact->quorum().error()));
     } else {
       for (const v1::ClusterNodeFact& other : audit->baseline.nodes()) {
         const v1::ClusterNodeFact* const seen = FindMember(fact->nodes(), other.name());
         if (!other.online() || (seen != nullptr && (seen->online() || seen->pending()))) continue;
-        audit->findings.Fail(before.name(), absl::StrCat("it does not see node ", other.name(), " online"), remedy);
+        audit->findings.Fail(before.name(), absl::StrCat("this node does not see node ", other.name(), " online"),
+                             remedy);
       }
     }
   }
@@ -112,20 +116,22 @@ void JudgeDc(AuditCase* audit) {
     const v1::ClusterFact* const fact = SeenBy(before.name(), audit);
     if (fact == nullptr) continue;
     if (fact->dc().empty() || fact->dc_present() != v1::ANSWER_YES) {
-      audit->findings.Unknown(before.name(), "it does not report a DC yet");
+      audit->findings.Unknown(before.name(), "the node does not report a DC yet");
       continue;
     }
     named.insert(fact->dc());
     if (fact->dc_with_quorum() == v1::ANSWER_NO) {
       audit->findings.Fail(before.name(), absl::StrCat("its DC ", fact->dc(), " has no quorum"),
-                           "see 'crm_mon -1' there");
+                           "see 'crm_mon -1' on that node");
     } else if (fact->dc_with_quorum() != v1::ANSWER_YES) {
-      audit->findings.Unknown(before.name(), absl::StrCat("it cannot tell whether DC ", fact->dc(), " has quorum"));
+      audit->findings.Unknown(before.name(),
+                              absl::StrCat("the node cannot determine whether DC ", fact->dc(), " has quorum"));
     }
     const int claims = std::count_if(fact->nodes().begin(), fact->nodes().end(),
                                      [](const v1::ClusterNodeFact& node) { return node.is_dc(); });
     if (claims > 1)
-      audit->findings.Fail(before.name(), absl::StrCat("it sees ", claims, " DCs"), "see 'crm_mon -1' there");
+      audit->findings.Fail(before.name(), absl::StrCat("the node sees ", claims, " DCs"),
+                           "see 'crm_mon -1' on that node");
   }
   if (named.size() < 2) return;
   audit->findings.Fail("", absl::StrCat("the nodes report different DCs: ", absl::StrJoin(named, ", ")),
@@ -137,12 +143,13 @@ const v1::CibFact* CibOf(const std::string& node, AuditCase* audit) {
   const HostView* const host = HeardNode(node, audit);
   if (host == nullptr) return nullptr;
   if (host->fresh.cib < audit->now.since) {
-    audit->findings.Unknown(node, "its CIB has not been read yet");
+    audit->findings.Unknown(node, "the node's CIB has not been read yet");
   } else if (!host->report.cib().error().empty()) {
     audit->findings.Unknown(node, host->report.cib().error());
   } else if (host->report.cib().configuration_digest().empty()) {
     audit->findings.Unknown(
-        node, "its agent did not report a digest of the configuration; it may be older than the coordinator");
+        node,
+        "the node's agent did not report a digest of the configuration; the agent may be older than the coordinator");
   } else {
     return &host->report.cib();
   }
@@ -156,9 +163,9 @@ void JudgeIdentical(AuditCase* audit) {
   for (const v1::ClusterNodeFact& node : audit->baseline.nodes()) {
     const v1::CibFact* const cib = CibOf(node.name(), audit);
     if (cib == nullptr || cib->configuration_digest() == dc->configuration_digest()) continue;
-    audit->findings.Fail(node.name(),
-                         absl::StrCat("its CIB (", cib->version(), ") differs from the DC's (", dc->version(), ")"),
-                         "compare 'cibadmin --query --local' on both nodes");
+    audit->findings.Fail(
+        node.name(), absl::StrCat("the node's CIB (", cib->version(), ") differs from the DC's (", dc->version(), ")"),
+        "compare 'cibadmin --query --local' on both nodes");
   }
 }
 
@@ -185,7 +192,7 @@ void JudgeLeftovers(AuditCase* audit) {
       const bool is_kept = audit->expected.kept_leases.contains(entry.id()) ||
                            IsAddressBanOf(entry, audit->expected.rolled_back);
       if (our_lock || is_kept) continue;
-      audit->findings.Fail(node.name(), absl::StrCat("its CIB still holds ", entry.id()), remedy);
+      audit->findings.Fail(node.name(), absl::StrCat("the node's CIB still holds ", entry.id()), remedy);
     }
   }
 }

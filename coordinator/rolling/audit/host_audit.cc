@@ -19,7 +19,7 @@ void OnEachNode(AuditCase* audit, const char* id, Judge judge) {
   for (const v1::ClusterNodeFact& node : audit->baseline.nodes()) {
     const auto now = audit->now.leftovers.find(node.name());
     if (now == audit->now.leftovers.end()) {
-      audit->findings.Unknown(node.name(), "it has not reported its leftovers yet");
+      audit->findings.Unknown(node.name(), "the node has not yet reported whether any changes were left behind");
       continue;
     }
     const auto before = audit->baseline.leftovers().find(node.name());
@@ -34,7 +34,7 @@ bool Has(const v1::NamesFact& names, const std::string& name) {
 // Says what is not known of the names; they are all that is known.
 void JudgeCompleteness(const std::string& node, const v1::NamesFact& names, Findings* findings) {
   if (!names.error().empty()) findings->Unknown(node, names.error());
-  if (names.cut_short()) findings->Unknown(node, "it has more leftovers than can be reported");
+  if (names.cut_short()) findings->Unknown(node, "the node has too many leftover changes to list");
 }
 
 void JudgeTables(AuditCase* audit) {
@@ -43,11 +43,11 @@ void JudgeTables(AuditCase* audit) {
                const v1::NamesFact& tables = now.packet_filter_tables();
                JudgeCompleteness(node, tables, &audit->findings);
                for (const std::string& table : tables.names()) {
-                 const std::string text = absl::StrCat("its packet filter still has the table ", table);
+                 const std::string text = absl::StrCat("the node still has the nftables table ", table);
                  if (Has(before.packet_filter_tables(), table)) {
                    audit->findings.Remark(node, text + ", as it had before");
                  } else {
-                   audit->findings.Fail(node, text, absl::StrCat("'nft delete table inet ", table, "' there"));
+                   audit->findings.Fail(node, text, absl::StrCat("'nft delete table inet ", table, "' on that node"));
                  }
                }
              });
@@ -69,7 +69,7 @@ void JudgeTimers(AuditCase* audit) {
       if (std::any_of(kept.begin(), kept.end(), ends)) continue;
       if (absl::StartsWith(unit, of_ours)) {
         audit->findings.Fail(node, absl::StrCat("systemd still has ", unit),
-                             absl::StrCat("'systemctl stop ", unit, "' there"));
+                             absl::StrCat("'systemctl stop ", unit, "' on that node"));
       } else {
         audit->findings.Remark(node, absl::StrCat("systemd has ", unit, ", which belongs to another operation"));
       }
@@ -84,7 +84,8 @@ void JudgeLeases(AuditCase* audit) {
     if (host == nullptr) continue;
     for (const v1::LeaseFact& lease : host->report.leases()) {
       if (!IsFaultLease(lease) || lease.operation_id() != audit->expected.operation_id) continue;
-      audit->findings.Fail(node.name(), absl::StrCat("it still holds lease ", lease.id(), " (", lease.kind(), ")"),
+      audit->findings.Fail(node.name(),
+                           absl::StrCat("the node still holds lease ", lease.id(), " (", lease.kind(), ")"),
                            absl::StrCat("run 'jettyfleet restore ", audit->now.view.cluster, "'"));
     }
   }
@@ -110,7 +111,9 @@ void JudgeStandstill(AuditCase* audit) {
                  if (old != nullptr && old->stands_still() == v1::ANSWER_YES) {
                    audit->findings.Remark(node, text + ", as it did before");
                  } else {
-                   audit->findings.Fail(node, text, "unfreeze it as section 3 of /usr/share/doc/jettyfleet*/runbook.md shows");
+                   audit->findings.Fail(
+                       node, text,
+                       "unfreeze the unit as described in section 3 of /usr/share/doc/jettyfleet*/runbook.md");
                  }
                }
              });
@@ -118,14 +121,14 @@ void JudgeStandstill(AuditCase* audit) {
 
 void JudgeCores(AuditCase* audit) {
   OnEachNode(audit, "core-dumps", [audit](const std::string& node, const v1::Leftovers&, const v1::Leftovers& now) {
-    if (now.core_dumps().empty()) audit->findings.Unknown(node, "core dumps were not reported");
+    if (now.core_dumps().empty()) audit->findings.Unknown(node, "the node did not report whether it has core dumps");
     for (const v1::CoreDumpsFact& cores : now.core_dumps()) {
       if (!cores.error().empty()) audit->findings.Unknown(node, cores.error());
       if (cores.count() == 0) continue;
       audit->findings.Fail(node,
                            absl::StrCat(cores.count(), cores.count() == 1 ? " core dump" : " core dumps", " in ",
                                         cores.directory(), " since the operation began, the newest ", cores.newest()),
-                           "see 'coredumpctl list' there");
+                           "see 'coredumpctl list' on that node");
     }
   });
 }
@@ -142,14 +145,15 @@ constexpr uint64_t kManyMore = 10;
 void JudgeDisk(const std::string& node, const v1::DiskSpaceFact* before, const v1::DiskSpaceFact& now,
                AuditCase* audit) {
   if (!now.error().empty() || now.total_bytes() == 0) {
-    return audit->findings.Unknown(
-        node, now.error().empty() ? absl::StrCat("the file system at ", now.path(), " has no size") : now.error());
+    return audit->findings.Unknown(node, now.error().empty()
+                                             ? absl::StrCat("the file system at ", now.path(), " reports a size of 0")
+                                             : now.error());
   }
   const std::string left =
       absl::StrCat(now.path(), " has ", now.free_bytes() / kMebibyte, " MiB free of ", now.total_bytes() / kMebibyte);
   const bool nearly_full = now.free_bytes() < now.total_bytes() / 100 * audit->expected.least_free_percent;
   if (now.free_bytes() < audit->expected.least_free_bytes || nearly_full) {
-    return audit->findings.Fail(node, left, "free space on that disk");
+    return audit->findings.Fail(node, left, "free up space on that disk");
   }
   if (before == nullptr || before->free_bytes() < now.free_bytes()) return;
   const uint64_t shrunk = before->free_bytes() - now.free_bytes();
@@ -167,7 +171,7 @@ void JudgeFilesOfFaults(const std::string& node, const v1::Leftovers& before, co
     if (Has(before.filling_files(), file)) {
       findings->Remark(node, text + ", as it did before");
     } else {
-      findings->Fail(node, text, absl::StrCat("'rm ", file, "' there"));
+      findings->Fail(node, text, absl::StrCat("'rm ", file, "' on that node"));
     }
   }
 }
@@ -176,7 +180,7 @@ void JudgeDisks(AuditCase* audit) {
   OnEachNode(audit, "disk-space",
              [audit](const std::string& node, const v1::Leftovers& before, const v1::Leftovers& now) {
                JudgeFilesOfFaults(node, before, now.filling_files(), &audit->findings);
-               if (now.disks().empty()) audit->findings.Unknown(node, "the free space of its disks was not reported");
+               if (now.disks().empty()) audit->findings.Unknown(node, "the node did not report its free disk space");
                for (const v1::DiskSpaceFact& disk : now.disks()) {
                  JudgeDisk(node, FindDisk(before, disk.what()), disk, audit);
                }

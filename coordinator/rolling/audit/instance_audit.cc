@@ -40,7 +40,7 @@ std::map<Place, int> PlacesNow(const v1::ClusterFact& now, bool cloned, Findings
     if (instance.orphaned() || instance.clone().empty() == cloned) continue;
     const std::string where = instance.nodes_size() == 0 ? "" : instance.nodes(0);
     if (instance.failed()) {
-      findings->Fail(where, absl::StrCat("an instance of ", instance.resource(), " is failed"),
+      findings->Fail(where, absl::StrCat("an instance of ", instance.resource(), " has failed"),
                      absl::StrCat("see 'pcs resource status' and Pacemaker's log"));
       continue;
     }
@@ -69,30 +69,33 @@ void JudgeClones(const v1::ClusterFact& now, AuditCase* audit) {
   const std::map<Place, int> places = PlacesNow(now, /*cloned=*/true, &audit->findings);
   for (const Place& place : expected) {
     if (places.count(place) > 0) continue;
-    const std::string text = absl::StrCat("no instance of ", place.first, " runs there");
+    const std::string text = absl::StrCat("no instance of ", place.first, " runs on this node");
     if (by_operator.count(place.second) > 0) {
-      audit->findings.Remark(place.second, text + ", because a change made outside jettyfleet keeps it off");
+      audit->findings.Remark(place.second,
+                             text + ", because a change made outside jettyfleet keeps the resource off the node");
     } else if (HasFailedAlone(place, now, *audit)) {
-      audit->findings.Remark(place.second, text + ", because it failed there by itself");
+      audit->findings.Remark(place.second, text + ", because the instance failed independently of the operation");
     } else {
       audit->findings.Fail(place.second, text, "'crm_simulate -sL' shows the reason");
     }
   }
   for (const auto& [place, count] : places) {
     if (count > 1) {
-      audit->findings.Fail(place.second, absl::StrCat(place.first, " runs there ", count, " times"),
-                           absl::StrCat("'crm_resource --resource ", place.first, " --locate' says where it runs"));
+      audit->findings.Fail(
+          place.second, absl::StrCat(place.first, " has ", count, " instances on this node"),
+          absl::StrCat("'crm_resource --resource ", place.first, " --locate' shows where the resource is running"));
     }
     if (expected.count(place) > 0) continue;
-    const std::string text = absl::StrCat("an instance of ", place.first, " runs there, but did not before");
+    const std::string text =
+        absl::StrCat("an instance of ", place.first, " runs on this node, but did not before the operation");
     const bool is_member = FindMember(now.nodes(), place.second) != nullptr;
     if (is_member && FindMember(audit->baseline.nodes(), place.second) == nullptr) {
       audit->findings.Remark(place.second, text + ", because the node joined the cluster during the operation");
     } else if (by_operator.empty()) {
       audit->findings.Fail(place.second, text, "'crm_simulate -sL' shows the reason");
     } else {
-      audit->findings.Remark(place.second,
-                             text + ", because another node is kept out by a change made outside jettyfleet");
+      audit->findings.Remark(
+          place.second, text + ", because another node is kept out of service by a change made outside jettyfleet");
     }
   }
 }
@@ -104,8 +107,8 @@ void JudgeSingles(const v1::ClusterFact& now, AuditCase* audit) {
   for (const auto& [place, count] : places) runs_on[place.first].insert(place.second);
   for (const auto& [resource, nodes] : runs_on) {
     if (nodes.size() > 1) {
-      audit->findings.Fail(*nodes.begin(), absl::StrCat(resource, " runs there and on ", *nodes.rbegin()),
-                           "it must run only once; see Pacemaker's log");
+      audit->findings.Fail(*nodes.begin(), absl::StrCat(resource, " runs both on this node and on ", *nodes.rbegin()),
+                           "the resource must run on only one node; see Pacemaker's log");
     }
   }
   std::set<std::string> unsettled;
@@ -118,11 +121,13 @@ void JudgeSingles(const v1::ClusterFact& now, AuditCase* audit) {
     if (before.cloned() || unsettled.count(before.resource()) > 0) continue;
     const auto found = runs_on.find(before.resource());
     if (found == runs_on.end()) {
-      audit->findings.Fail(before.node(), absl::StrCat(before.resource(), " ran there, but now runs on no node"),
-                           "'pcs resource status' and Pacemaker's log say why");
+      audit->findings.Fail(
+          before.node(),
+          absl::StrCat(before.resource(), " was running on this node, but is no longer running anywhere"),
+          "'pcs resource status' and Pacemaker's log show the reason");
     } else if (found->second.count(before.node()) == 0) {
       audit->findings.Remark(before.node(),
-                             absl::StrCat(before.resource(), " has moved from there to ", *found->second.begin()));
+                             absl::StrCat(before.resource(), " has moved from this node to ", *found->second.begin()));
     }
   }
 }
@@ -154,7 +159,7 @@ void JudgeFailures(AuditCase* audit) {
     }
     audit->findings.Fail(
         failure.node(), text,
-        "find its cause; 'jettyfleet check --only cluster.failures' says whether a cleanup is harmless");
+        "find the cause of the failure; 'jettyfleet check --only cluster.failures' says whether a cleanup is harmless");
   }
 }
 
@@ -170,7 +175,9 @@ void JudgeProcess(const v1::AuditBaseline::Process& before, bool held_by_operato
   const std::string& node = before.node();
   const HostView* const host = HeardNode(node, audit);
   if (host == nullptr) return;
-  if (host->fresh.units < audit->now.since) return audit->findings.Unknown(node, "its units have not been read yet");
+  if (host->fresh.units < audit->now.since) {
+    return audit->findings.Unknown(node, "the state of the node's systemd units has not been read yet");
+  }
   const v1::UnitFact* const now = FindBy(host->report.units(), &v1::UnitFact::unit, before.unit());
   if (now == nullptr || !now->error().empty()) {
     return audit->findings.Unknown(node, absl::StrCat("the state of ", before.unit(), " was not reported"));
@@ -179,11 +186,14 @@ void JudgeProcess(const v1::AuditBaseline::Process& before, bool held_by_operato
   const std::string text = absl::StrCat(
       before.unit(), now->active_state() == "active" ? " was restarted" : absl::StrCat(" is ", now->active_state()),
       ", although the operation did not touch it");
-  if (held_by_operator) return audit->findings.Remark(node, text + ", because the node is kept out by a change made outside jettyfleet");
+  if (held_by_operator) {
+    return audit->findings.Remark(
+        node, text + ", because the node is kept out of service by a change made outside jettyfleet");
+  }
   for (const v1::ResourceDescription& resource : audit->now.view.description.resources()) {
     const bool is_its = absl::StrCat(resource.unit(), ".service") == before.unit();
     if (is_its && HasFailedAlone(*audit, resource, node)) {
-      return audit->findings.Remark(node, text + ", because it failed there by itself");
+      return audit->findings.Remark(node, text + ", because the instance failed independently of the operation");
     }
   }
   audit->findings.Fail(node, text,

@@ -141,8 +141,8 @@ StepResult CheckFaultCapabilities(const NodeRun& run, StepContext* context) {
   }
   const std::string purpose = PurposeOn(context->op, run.node, "means");
   const Goal goal = JudgeGoal(context->op, purpose, context->now, /*seen=*/false);
-  if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose, "report whether the fault is possible there");
-  if (goal != Goal::kIssue) return StepResult::Waiting("the node to say whether the fault is possible");
+  if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose, "report whether it can inject the fault");
+  if (goal != Goal::kIssue) return StepResult::Waiting("the node to report whether the fault can be injected");
   v1::Action action;
   action.mutable_look_at_fault_means()->set_unit(context->resource->unit());
   if (NeedsCloseLook(spec)) *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*context->resource);

@@ -14,9 +14,10 @@ std::optional<std::string> TooManyConnectionsToCut(const Operation& operation, c
   for (const NodeVisit& other : operation.visits) earlier += other.open_connections;
   if (earlier + open <= budget.cut_connections()) return std::nullopt;
   return absl::StrCat(run.node, " was not stopped, because that would cut ", open,
-                      open == 1 ? " connection" : " connections", " that outlasted the drain",
-                      earlier == 0 ? "" : absl::StrCat(", after ", earlier, " on other nodes"), "; the limit is ",
-                      budget.cut_connections(), "; increase --drain-deadline or --budget-cut-connections");
+                      open == 1 ? " connection" : " connections", " still open after the drain",
+                      earlier == 0 ? "" : absl::StrCat(", in addition to ", earlier, " cut on other nodes"),
+                      "; the limit is ", budget.cut_connections(),
+                      "; increase --drain-deadline or --budget-cut-connections");
 }
 
 uint32_t CutConnections(const Operation& operation, const NodeVisit& run) {

@@ -28,7 +28,7 @@ namespace {
 // As VotesProblem, where votes are missing already, which somebody knows of.
 std::string MarginProblem(const v1::QuorumFact& quorum) {
   if (quorum.total_votes() > quorum.quorum()) return "";
-  return absl::StrCat("the cluster would lose quorum with one vote less (votes present: ", quorum.total_votes(),
+  return absl::StrCat("the cluster would lose quorum if it lost one vote (votes present: ", quorum.total_votes(),
                       ", required: ", quorum.quorum(), ")");
 }
 
@@ -102,7 +102,7 @@ class Gate : private GateParts {
       } else if (fact.quorum().quorate() == v1::ANSWER_NO) {
         Refuse(absl::StrCat("node ", name, " has no quorum"));
       } else if (fact.connected() != v1::ANSWER_YES || fact.quorum().quorate() != v1::ANSWER_YES) {
-        Wait(absl::StrCat("node ", name, " cannot find out whether it has quorum: ", fact.error(),
+        Wait(absl::StrCat("node ", name, " cannot determine whether it has quorum: ", fact.error(),
                           fact.quorum().error()));
       } else if (fact.dc() != dc_->host) {
         Wait(absl::StrCat("node ", name, " reports DC '", fact.dc(), "', not '", dc_->host, "'"));
@@ -126,11 +126,11 @@ class Gate : private GateParts {
       } else if (node.standby_onfail() || (node.standby() && !MayStandBy(view_.description, node.name()))) {
         if (!node.standby_onfail() && MayDoTaskIn(node.name())) continue;
         Refuse(absl::StrCat("node ", node.name(), " is in standby",
-                            HasTask(op_.spec) ? absl::StrCat("; end it as 'jettyfleet check ", view_.cluster,
-                                                             " --only cluster.nodes' shows, or update only that node "
-                                                             "with --node ",
-                                                             node.name())
-                                              : ""));
+                            HasTask(op_.spec)
+                                ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
+                                               " --only cluster.nodes'), or update only that node with --node ",
+                                               node.name())
+                                : ""));
       } else if (node.maintenance() && !MayStandBy(view_.description, node.name())) {
         Refuse(absl::StrCat("node ", node.name(), " is in maintenance"));
       } else if (node.shutdown()) {
@@ -211,8 +211,8 @@ class Gate : private GateParts {
     const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, *resource_);
     if (unit == nullptr || unit->main_pid() != 0 || UnitActive(*host, *resource_) != v1::ANSWER_YES) return;
     if (unit->sub_state() != "running" && unit->sub_state() != "exited") return;
-    Refuse(absl::StrCat("systemd knows no main process of ", unit->unit(), " on ", node_,
-                        ", as is usual with an init script, so the cluster might never restart a killed JVM; use the "
+    Refuse(absl::StrCat("systemd does not track a main process for ", unit->unit(), " on ", node_,
+                        " (typical of init scripts), so the cluster might never restart a killed JVM; use the "
                         "scenario unit-stop, or write a unit that runs Java in the foreground"));
   }
 
@@ -326,7 +326,7 @@ std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing) {
   const uint32_t nodes = fact.nodes_size();
   if (!qdevice && quorum.expected_votes() != nodes) {
     return absl::StrCat("the nodes do not have one vote each (", quorum.expected_votes(), " votes, ", nodes,
-                        " nodes), so the effect of losing one is unknown");
+                        " nodes), so the effect of losing a node is unknown");
   }
   if (HasFlag(quorum, "2Node")) {
     // Each side of a split keeps quorum with two_node: only fencing decides who goes on. With wait_for_all the survivor

@@ -36,7 +36,7 @@ void GateParts::JudgeHost(const std::string& name, const HostView& host) {
   const absl::Time by_its_clock = FromProto(host.report.cluster().observed_at());
   if (by_its_clock > now_ + kClockTolerance) {
     Refuse(absl::StrCat("the clock of ", name, " is ", absl::FormatDuration(by_its_clock - now_),
-                        " ahead of the coordinator's; correct it, because lease expiry depends on it"));
+                        " ahead of the coordinator's; correct the clock, because lease expiry depends on it"));
   }
 }
 
@@ -80,7 +80,7 @@ void GateParts::JudgeCib() {
     if (our_lock || HoldsOutAlong(entry) || IsAddressBanOf(entry, taken_back)) continue;
     if (!taken_back.empty() && OperationOf(entry) == taken_back) {
       Wait(absl::StrCat("the CIB still holds ", entry.id(), " of ", taken_back,
-                        ", which has ended; it is being removed"));
+                        ", which has ended; the entry is being removed"));
     } else {
       Refuse(absl::StrCat("the CIB still holds ", entry.id(), " of operation ", OperationOf(entry),
                           "; remove it with 'jettyfleet restore ", view_.cluster, "'"));

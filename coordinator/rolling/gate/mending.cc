@@ -27,7 +27,7 @@ bool IsMended(const Operation& operation, const std::string& node) {
 // Empty: it is a member of the cluster that may run instances.
 std::string WhyAway(const v1::ClusterFact& fact, const std::string& name) {
   const v1::ClusterNodeFact* const node = FindMember(fact.nodes(), name);
-  if (node == nullptr) return "it is no longer a member of the cluster";
+  if (node == nullptr) return "the node is no longer a member of the cluster";
   // Until it is fenced nobody knows what it runs.
   if (node->unclean()) return "";
   if (!node->online()) return "it is offline";

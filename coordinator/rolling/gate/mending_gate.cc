@@ -77,7 +77,7 @@ class MendingGate : private GateParts {
       // It may be the others' agents that are wrong, and clients get what they want.
       const int others = CountOthersThatMayServe(view_, Fact(), *resource_, out_, since_);
       if (others >= static_cast<int>(op_.spec.min_serving())) return;
-      return Wait(absl::StrCat("other instances that may serve: ", others,
+      return Wait(absl::StrCat("other instances that might be serving: ", others,
                                ", required by min_serving: ", op_.spec.min_serving()));
     }
     // Out of rotation already, it is soonest back by going on.
@@ -89,7 +89,7 @@ class MendingGate : private GateParts {
       ++(MayBeUnnoticed(node.name()) ? unnoticed : others);
     }
     if (others >= static_cast<int>(op_.spec.min_serving())) return;
-    Wait(absl::StrCat("other instances that take clients: ", others,
+    Wait(absl::StrCat("other instances that receive client traffic: ", others,
                       ", required by min_serving: ", op_.spec.min_serving()));
     problems_.back().awaits_check = others + unnoticed >= static_cast<int>(op_.spec.min_serving());
   }

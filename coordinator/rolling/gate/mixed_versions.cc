@@ -30,10 +30,11 @@ std::string WhyNodeCouldNotRejoin(const Operation& operation, const v1::ClusterF
   if ((!traits.leaves_cluster && !traits.may_fence) || !IsLastOfOldestVersion(cluster, node)) return "";
   const bool is_named_by_person = spec.schedule().empty() && spec.nodes_size() == 1;
   if (HasTask(spec) && (is_named_by_person || HasUpdatedSameVersion(operation, cluster))) return "";
-  return absl::StrCat(
-      node, " is the last node with the older Pacemaker, and could not rejoin the cluster; upgrade it first, ",
-      "after 'jettyfleet node out ", node, " --for TIME --why TEXT'",
-      HasTask(spec) ? absl::StrCat(", or with --node ", node, " if this task updates Pacemaker") : "");
+  return absl::StrCat(node,
+                      " is the last node with the older Pacemaker, and would be unable to rejoin the cluster; upgrade "
+                      "this node first, ",
+                      "after running 'jettyfleet node out ", node, " --for TIME --why TEXT'",
+                      HasTask(spec) ? absl::StrCat(", or with --node ", node, " if this task updates Pacemaker") : "");
 }
 
 }  // namespace jettyfleet

@@ -28,7 +28,8 @@ std::string UnitSeen(const ClusterView& view, const std::string& node, const v1:
   if (dc != nullptr) {
     const std::set<std::string> started = StartedOn(dc->report.cluster(), resource);
     if (IsSpare(resource, started, node)) {
-      return absl::StrCat("clone.max instances already run elsewhere: on ", absl::StrJoin(started, ", "));
+      return absl::StrCat("the maximum number of instances (clone.max) is already running on ",
+                          absl::StrJoin(started, ", "));
     }
   }
   const HostView* const host = ConnectedNode(view, node);
@@ -76,7 +77,7 @@ std::string ServersSeen(const Operation& operation, const ClusterView& view, con
     if (server.lb == nullptr) {
       seen.push_back(absl::StrCat(server.host, " is not connected"));
     } else if (server.fact != nullptr && ServerStateOf(*server.fact) == v1::LbServerFact::SERVER_STATE_AWAITS_CHECK) {
-      seen.push_back(absl::StrCat(server.host, " has not checked it again yet"));
+      seen.push_back(absl::StrCat(server.host, " has not run a new health check yet"));
     } else if (server.fact != nullptr && TakesTraffic(*server.fact) != v1::ANSWER_YES) {
       seen.push_back(absl::StrCat(server.host, " says ", StateWords(*server.fact)));
     }
@@ -88,7 +89,7 @@ std::string StopSeen(const v1::UnitFact& unit) {
   if (unit.active_state() != "deactivating") {
     return absl::StrCat("unit ", unit.unit(), " is ", unit.active_state(), "; Pacemaker has not stopped it");
   }
-  const std::string kill = unit.has_stop_timeout() ? absl::StrCat("systemd kills it after ",
+  const std::string kill = unit.has_stop_timeout() ? absl::StrCat("systemd will kill it after ",
                                                                   absl::FormatDuration(FromProto(unit.stop_timeout())))
                                                    : "its stop timeout is unknown";
   return absl::StrCat("unit ", unit.unit(), " was told to stop but is still running; ", kill);
@@ -119,9 +120,11 @@ std::string WhyNotLeft(const Operation& operation, const ClusterView& view, cons
   const std::string within = absl::StrCat(" within ", absl::FormatDuration(StopDeadline(operation.spec)));
   const std::string there = StillThere(operation, view, visit);
   const std::string still_there = there.empty() ? "" : absl::StrCat("; still there: ", there);
-  if (TraitsOf(operation.spec).without_warning) return absl::StrCat("the fault was not seen to take effect", within);
+  if (TraitsOf(operation.spec).without_warning) {
+    return absl::StrCat("no effect of the injected fault was observed", within);
+  }
   if (visit.step == v1::NODE_STEP_ACT)
-    return absl::StrCat("the cluster did not confirm that it is out of service", within);
+    return absl::StrCat("the cluster did not confirm that the node is out of service", within);
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
   const HostView* const host = ConnectedNode(view, visit.node);
   const v1::UnitFact* const unit = host == nullptr || resource == nullptr ? nullptr : UnitOf(*host, *resource);
@@ -132,23 +135,23 @@ std::string WhyNotLeft(const Operation& operation, const ClusterView& view, cons
     } else if (unit != nullptr && !unit->active_state().empty()) {
       seen = StopSeen(*unit);
     }
-    return absl::StrCat("its instance was not seen to stop", within, ": ", seen, still_there);
+    return absl::StrCat("its instance was not reported as stopped", within, ": ", seen, still_there);
   }
   if (!there.empty()) return absl::StrCat("not all resources left the node", within, still_there);
   if (operation.LastAttempt(PurposeOn(operation, visit.node, "switch")) != nullptr) {
-    return absl::StrCat("its instance has stopped, but the change of its release was not confirmed", within);
+    return absl::StrCat("its instance has stopped, but the release switch was not confirmed", within);
   }
   const std::vector<HeldServer> servers = ServersToHold(operation, view, visit);
   const auto away = absl::c_find_if(servers, [](const HeldServer& server) { return server.lb == nullptr; });
   if (ChangesArchive(operation.spec) && away != servers.end()) {
     return absl::StrCat("its instance has stopped, but the agent on ", away->host, " did not connect", within);
   }
-  return absl::StrCat("its instance has stopped, but too few others were seen to serve", within);
+  return absl::StrCat("its instance has stopped, but too few other instances were confirmed to be serving", within);
 }
 
 std::string WaitsFor(const Operation& operation, const ClusterView& view, const NodeVisit& visit) {
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  if (resource == nullptr) return "its resource to be in the description";
+  if (resource == nullptr) return "the resource to appear in the description";
   const HostView* const host = ConnectedNode(view, visit.node);
   switch (visit.step) {
     case v1::NODE_STEP_RESTORE:
@@ -158,7 +161,7 @@ std::string WaitsFor(const Operation& operation, const ClusterView& view, const 
     case v1::NODE_STEP_UNIT_ACTIVE:
       return WithSeen("its unit to be active", UnitSeen(view, visit.node, *resource));
     case v1::NODE_STEP_PORT_BOUND:
-      return WithSeen("its ports to be bound by its unit", PortsSeen(host, *resource));
+      return WithSeen("its systemd unit to listen on the expected ports", PortsSeen(host, *resource));
     case v1::NODE_STEP_HTTP_READY:
       return WithSeen("the expected HTTP response", HttpSeen(operation, host, *resource));
     case v1::NODE_STEP_LB_READY:

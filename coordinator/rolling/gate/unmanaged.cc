@@ -82,7 +82,7 @@ std::string UnmanagedProblem(const v1::DrillSpec& spec, const v1::ClusterFact& c
   }
   const bool runs_program = HasTask(spec) && !IsByHand(spec);
   if (runs_program && spec.rollout().task().reboot() == v1::REBOOT_POLICY_NEVER) return "";
-  return absl::StrCat(what, "it would go down with the node, and Pacemaker would not start it again", advice,
+  return absl::StrCat(what, "the resource would go down with the node, and Pacemaker would not start it again", advice,
                       runs_program ? ", or use --reboot never" : "");
 }
 

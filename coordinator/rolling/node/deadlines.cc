@@ -45,10 +45,10 @@ absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
 
 std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) {
   std::string text =
-      absl::StrCat("it had not recovered ", absl::FormatDuration(FromProto(context.op.spec.step_deadline())),
+      absl::StrCat("the instance had not recovered ", absl::FormatDuration(FromProto(context.op.spec.step_deadline())),
                    " after it was allowed to run again; still waiting for ", WaitsFor(context.op, context.view, run));
   if (run.health == v1::NODE_HEALTH_SICK) {
-    text += ". The node was already down, and this did not fix it; the other nodes were left unchanged";
+    text += ". The node was already down, and the operation did not repair it; the other nodes were left unchanged";
   }
   return text;
 }

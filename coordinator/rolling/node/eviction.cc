@@ -46,7 +46,7 @@ StepResult SendEvictionsOfGroup(EvictionBuilder build, StepContext* context) {
   std::vector<const NodeRun*> leaving;
   for (const NodeRun* const run : context->op.UnderWay()) {
     if (context->op.LastAttempt(ActPurpose(context->op, *run)) != nullptr) continue;
-    if (run->step != v1::NODE_STEP_ACT) return StepResult::Waiting("the other nodes of its group to be drained");
+    if (run->step != v1::NODE_STEP_ACT) return StepResult::Waiting("the other nodes in the same batch to be drained");
     if (!accepts_several && !leaving.empty()) break;
     RETURN_UNLESS_DONE(RecheckSafetyBeforeEviction(*run, context));
     leaving.push_back(run);
@@ -83,7 +83,7 @@ StepResult SendUntilEvicted(const NodeRun& run, absl::FunctionRef<StepResult()> 
       return NoAnswer(context->op, purpose);
     case Goal::kWaiting:
       context->Ask(*dc, Reach::Fact::kCib, kClusterPoll, context->op.ShownSince(purpose));
-      return StepResult::Waiting("its lease to appear in the CIB");
+      return StepResult::Waiting("the node's lease to appear in the CIB");
     case Goal::kIssue:
       break;
   }
@@ -105,7 +105,7 @@ StepResult RecheckSafetyBeforeEviction(const NodeRun& run, StepContext* context)
   if (time_left >= kShortestHold) return StepResult::Done();
   return StepResult::Failed(v1::StopRequested::CAUSE_DEADLINE,
                             absl::StrCat("only ", absl::FormatDuration(time_left),
-                                         " of the lease are left after draining ", run.node, "; use a longer lease"));
+                                         " of the lease remains after draining ", run.node, "; use a longer lease"));
 }
 
 }  // namespace jettyfleet

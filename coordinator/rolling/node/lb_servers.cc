@@ -21,7 +21,8 @@ StepResult FailRetryIfServerHasClients(const LeasedServer& server, bool is_retry
   if (!is_retry || server.fact == nullptr || TakesTraffic(*server.fact) != v1::ANSWER_YES) return StepResult::Done();
   return StepResult::Failed(
       v1::StopRequested::CAUSE_CLUSTER,
-      absl::StrCat("node ", server.node, " was down, but now has clients again; start the rollout again"));
+      absl::StrCat("node ", server.node,
+                   " was down, but is now receiving client traffic again; start the rollout again"));
 }
 
 // A server can be under one lease only, so an operation continues the lease by which an earlier one has kept it out.

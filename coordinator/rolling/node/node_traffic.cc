@@ -103,15 +103,16 @@ StepResult AwaitRequests(const NodeRun& run, const Application& application, abs
   // A rollback goes on, because stopping half-way would leave two releases in service.
   if (!context->op.spec.rollout().rolls_back().empty()) return StepResult::Done();
   if (!arrivals.has_value()) {
-    return RoutingFailure(context->op, absl::StrCat("the agent of ", node, " does not report whether ", resource,
-                                                    " gets requests again; see journalctl -u jettyfleet-agent there"));
+    return RoutingFailure(context->op,
+                          absl::StrCat("the agent of ", node, " does not report whether ", resource,
+                                       " gets requests again; see journalctl -u jettyfleet-agent on that node"));
   }
-  return RoutingFailure(
-      context->op,
-      absl::StrCat(resource, " on ", node, " serves again, but has had no request through the load balancer for ",
-                   absl::FormatDuration(limit),
-                   ", so no other node may leave; check why the load balancer avoids it, or change traffic_within in "
-                   "the description"));
+  return RoutingFailure(context->op,
+                        absl::StrCat(resource, " on ", node,
+                                     " is serving again, but has received no request through the load balancer for ",
+                                     absl::FormatDuration(limit),
+                                     ", so no other node can be taken out. Check why the load balancer sends no "
+                                     "traffic to this node, or change traffic_within in the description"));
 }
 
 }  // namespace
@@ -134,7 +135,8 @@ StepResult RecordTrafficBeforeLeaving(const NodeRun& run, StepContext* context) 
     if (arrivals.has_value() && !arrivals->request_ages.empty()) {
       return RecordTrafficMilestone(run, application, v1::NODE_STEP_HAD_TRAFFIC, context);
     }
-    all.Merge(StepResult::DoneIf(context->now >= since + kWatchBeforeLeaving, "the node to see its traffic"));
+    all.Merge(StepResult::DoneIf(context->now >= since + kWatchBeforeLeaving,
+                                 "the node to report whether it receives requests"));
   }
   return all;
 }

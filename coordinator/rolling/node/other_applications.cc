@@ -114,7 +114,8 @@ StepResult AwaitOtherApplicationsStop(const NodeRun& run, absl::Time since, Step
     }
   }
   all.Merge(RecordMovesOfUndescribedResources(run, context));
-  all.Merge(StepResult::DoneIf(StillThere(context->op, context->view, run).empty(), "the node to become empty"));
+  all.Merge(StepResult::DoneIf(StillThere(context->op, context->view, run).empty(),
+                               "the remaining resources to leave the node"));
   return all;
 }
 

@@ -151,7 +151,7 @@ StepResult ReturnTargetApplicationToRotation(const NodeRun& run, StepContext* co
   const bool serves = run.step == v1::NODE_STEP_LB_READY || run.HasReached(v1::NODE_STEP_HTTP_READY);
   if (!serves || run.HasReached(v1::NODE_STEP_LB_READY)) return StepResult::Waiting("the instance to serve");
   const std::vector<Application> applications = ApplicationsOf(context->op, context->view);
-  if (applications.empty()) return StepResult::Waiting("its resource to be in the description");
+  if (applications.empty()) return StepResult::Waiting("the resource to appear in the description");
   const bool is_tested =
       !ExpectsInstanceBack(run, *context) ||
       IsClearedBySmokeTest(context->op, context->view.description, run.node, context->op.spec.resource());

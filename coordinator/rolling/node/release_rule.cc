@@ -49,7 +49,7 @@ StepResult CibWriteFailure(std::string why) {
 StepResult AwaitWriteVisibleInCib(const IssuedAction& write, StepContext* context) {
   const absl::Time deadline = std::max(write.ended_at, context->op.resumed_at) + kMarkPatience;
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the CIB to show the release marks");
+  if (context->now < deadline) return StepResult::Waiting("the CIB to show the allowed and installed releases");
   const std::string& mark = write.action.mark_releases().mark();
   if (FindReleaseRule(*context->dc, mark) == nullptr) return CibWriteFailure(DescribeMissingReleaseRule(mark));
   return CibWriteFailure(absl::StrCat(mark, " in the CIB differs from what the agent on ", write.host,
@@ -90,7 +90,8 @@ StepResult EnsureReleaseRuleUpdated(const std::string& purpose, const std::strin
   if (goal == Goal::kIssue || (is_answered && MayRewriteNodeAttributes(purpose, *last, *context))) {
     return SendReleaseRuleUpdate(purpose, node, std::move(marks), context);
   }
-  return is_answered ? AwaitWriteVisibleInCib(*last, context) : StepResult::Waiting("the release marks to be written");
+  return is_answered ? AwaitWriteVisibleInCib(*last, context)
+                     : StepResult::Waiting("the allowed and installed releases to be recorded in the CIB");
 }
 
 StepResult AddContextToCibWriteFailure(const std::string& what, StepResult result) {
@@ -99,9 +100,10 @@ StepResult AddContextToCibWriteFailure(const std::string& what, StepResult resul
 }
 
 std::string DescribeMissingReleaseRule(const std::string& mark) {
-  return absl::StrCat(mark,
-                      ", which controls which release may serve, is gone from the CIB: it was removed, or a pcs "
-                      "command wrote back an older copy of the configuration");
+  return absl::StrCat(
+      mark,
+      ", the location rule that restricts which release may run, is gone from the CIB: it was removed, or a pcs "
+      "command wrote back an older copy of the configuration");
 }
 
 }  // namespace jettyfleet

@@ -88,7 +88,8 @@ StepResult EnsureServerMarkedDown(const NodeRun& run, const LbDrain& drain, cons
     return SendServerChange(server, purpose, change, context);
   }
   context->WakeAt(marked_at + kLbDownWait);
-  return StepResult::DoneIf(context->now >= marked_at + kLbDownWait, "a server without an instance to be down");
+  return StepResult::DoneIf(context->now >= marked_at + kLbDownWait,
+                            "a load balancer to mark a server down because its node runs no instance");
 }
 
 StepResult EnsureServersMarkedDown(const NodeRun& run, const Application& application, StepContext* context) {

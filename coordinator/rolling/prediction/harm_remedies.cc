@@ -60,8 +60,8 @@ void ProposeOptionalOrderConstraints(const v1::CibFact& cib, const std::set<std:
   std::vector<std::string> orders;
   const auto add = [candidates](const RemedySteps& steps, const std::string& what) {
     candidates->push_back({steps, absl::StrCat(what,
-                                               "; an optional order keeps it running meanwhile, which is right "
-                                               "only if the application tolerates that")});
+                                               "; an optional order constraint keeps the dependent resource running, "
+                                               "but is safe only if the application tolerates the interruption")});
   };
   for (const v1::OrderFact& order : cib.orders()) {
     if (!names.contains(order.then()) || all.size() == kMaxOrdersAlone) continue;

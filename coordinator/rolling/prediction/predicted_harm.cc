@@ -168,7 +168,7 @@ class HarmFinder {
 
   void ProposeRemediesForStops(const std::set<std::string>& primitives, bool moves) {
     candidates_ = RemediesForStopsElsewhere(cib_, node_, primitives, moves);
-    if_cause_unknown_ = "the cause is unknown: 'pcs constraint --full' lists what ties resources to each other";
+    if_cause_unknown_ = "the cause is unknown: 'pcs constraint --full' lists the constraints between resources";
   }
 
   // Describes resources that Pacemaker could not stop on the node, or returns "". The usual cause is an unmanaged
@@ -191,7 +191,8 @@ class HarmFinder {
       }
     }
     if (staying.empty()) return "";
-    const std::string harm = absl::StrCat("Pacemaker could not stop ", absl::StrJoin(staying, " and "), " on ", node_);
+    const std::string harm =
+        absl::StrCat("Pacemaker would be unable to stop ", absl::StrJoin(staying, " and "), " on ", node_);
     const std::set<std::string>& unmanaged = unmanaged_here.empty() ? unmanaged_anywhere : unmanaged_here;
     if (unmanaged.empty()) return absl::StrCat(harm, "; the cause is unknown: see 'pcs status --full'");
     std::vector<RemedySteps> parts;
@@ -264,7 +265,7 @@ class HarmFinder {
       }
       for (const v1::OperationFact& given : primitive.operation_defaults()) {
         if (given.name() != "monitor" || given.on_fail().empty() || given.on_fail() == "restart") continue;
-        return absl::StrCat(": the operation defaults give its monitor on-fail=", given.on_fail());
+        return absl::StrCat(": its monitor inherits the operation default on-fail=", given.on_fail());
       }
       for (const auto& [meta, where] :
            {std::make_pair(&primitive.meta(), " on it"), std::make_pair(&primitive.clone_meta(), " on its clone"),
@@ -297,8 +298,9 @@ class HarmFinder {
     const std::set<std::string> nodes = NodesAfterTransition(on_return, own_primitive_);
     const bool had_one = before_.count({own_primitive_, node_}) > 0;
     if (!MustInstanceReturnToNode() || !had_one || nodes.count(node_) > 0) return "";
-    return absl::StrCat("the instance must return, but Pacemaker would leave ", own_primitive_, " on ",
-                        absl::StrJoin(nodes, " and "), " when ", node_, " comes back; '--return stay' allows that");
+    return absl::StrCat("the instance must return to its original node, but Pacemaker would leave ", own_primitive_,
+                        " on ", absl::StrJoin(nodes, " and "), " when ", node_,
+                        " comes back; '--return stay' allows that");
   }
 
   const v1::DrillSpec& spec_;
@@ -337,7 +339,7 @@ Objection DescribeHarmWithAdvice(const v1::DrillSpec& spec, const ClusterView& v
   if (!choice.explanation.empty()) absl::StrAppend(&text, "; ", choice.explanation);
   if (!choice.commands.empty()) {
     absl::StrAppend(&text, "; run '", absl::StrJoin(choice.commands, "', then '"),
-                    "' (on a copy of the CIB, this stops nothing and prevents it)");
+                    "' (in a simulation, this solved the problem without stopping any resource)");
   } else if (!choice.rejections.empty()) {
     absl::StrAppend(&text, "; no command is offered: ", absl::StrJoin(choice.rejections, "; "));
   }

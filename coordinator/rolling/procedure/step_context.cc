@@ -52,12 +52,12 @@ StepResult StepContext::RecordPrediction(const std::string& node, const v1::Pred
 
 StepResult StepContext::RecordAlertBaseline(const v1::AlertBaselineTaken& baseline) {
   *Record("alerts.stop_on").mutable_alert_baseline_taken() = baseline;
-  return StepResult::Recorded("the alerts at the start");
+  return StepResult::Recorded("the alerts that were active at the start");
 }
 
 StepResult StepContext::RecordAlertsUnwatched(const std::string& problem) {
   Record("alerts.stop_on").mutable_alerts_unwatched()->set_problem(problem);
-  return StepResult::Recorded("that alerts are not watched");
+  return StepResult::Recorded("a gap in alert monitoring");
 }
 
 StepResult StepContext::RecordUnitFailure(const v1::UnitFailure& failure) {

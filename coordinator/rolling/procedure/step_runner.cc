@@ -137,7 +137,8 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
   // A step has to return Recorded exactly if it has added a journal record. Otherwise later steps would act on outdated
   // state.
   if (!result.failed() && (result.state() == StepResult::State::kRecorded) != decision_is_over()) {
-    decision.broken_invariants.push_back(absl::StrCat("the result of '", step_name, "' contradicts its records"));
+    decision.broken_invariants.push_back(
+        absl::StrCat("the result of '", step_name, "' does not match the journal records that the step wrote"));
   }
   switch (result.state()) {
     case StepResult::State::kDone:
@@ -182,8 +183,9 @@ const StepDeadline* StepRunner::CurrentDeadline(const NodeRun& run) const {
 bool StepRunner::RunCurrentSteps(const NodeRun& run, std::string* remark) {
   const absl::Span<const Step* const> steps = CurrentSteps(run);
   if (steps.empty()) {
-    StopForBug(absl::StrCat("node ", run.node, " is in ", v1::NodeStep_Name(run.step), ", which the procedure '",
-                            ProcedureOfNodeRun(context_->op, run).name, "' does not have"));
+    StopForBug(absl::StrCat("node ", run.node, " is in ", v1::NodeStep_Name(run.step),
+                            ", which is not a step of the procedure '", ProcedureOfNodeRun(context_->op, run).name,
+                            "'"));
     return false;
   }
   PollStopConditions(run, context_);

@@ -188,13 +188,13 @@ std::string NodeComparison::DescribeErrors(const char* status, double RealTraffi
   }
   if (!before_.is_lost) references.push_back(absl::StrCat(part(before_.site), " on all nodes before"));
   return absl::StrCat("since its update, ", node_, " answered ", part(after_), " real requests with ", status,
-                      ", against ", absl::StrJoin(references, " and "));
+                      ", compared with ", absl::StrJoin(references, " and "));
 }
 
 std::string NodeComparison::DescribeResponseTime() const {
   const RealTraffic& peers = last_peers_ == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_;
   return absl::StrCat("since its update, ", node_, " took ", MeanMs(after_), " ms on average for ", RequestsOf(after_),
-                      " real requests, against ", MeanMs(peers), " ms for ", RequestsOf(peers), " on ",
+                      " real requests, compared with ", MeanMs(peers), " ms for ", RequestsOf(peers), " on ",
                       NameOfPeers(last_peers_), "; --budget-slower allows ", budget_.slower_percent(), " % more");
 }
 
@@ -211,13 +211,14 @@ std::string NodeComparison::WhyNotJudged() const {
   if (std::max(compared, old_nodes_.requests) < kFewestRealRequests) return "too few real requests to other nodes";
   const std::string doubt = DescribeDoubt();
   if (doubt.empty()) return "";
-  return absl::StrCat(doubt, " than other nodes, but not by enough to blame the release or to exceed the budget");
+  return absl::StrCat(
+      doubt, " than other nodes, but the difference is too small to attribute to the release or to exceed the budget");
 }
 
 std::string NodeComparison::WhatWasLeftOut() const {
   if (!has_details_) return "4xx and response time were not evaluated; update the agents of the load balancers";
   if (response_time_.has_value() && !response_time_->HasResult()) {
-    return "the response time was not evaluated, because the node was not watched beyond its warm-up";
+    return "the response time was not evaluated, because monitoring ended before the node had warmed up";
   }
   return "";
 }

@@ -46,7 +46,8 @@ v1::RealTrafficReport ReportWithoutCounts(const std::string& node) {
   v1::RealTrafficReport report;
   report.set_node(node);
   report.set_verdict(v1::RealTrafficReport::VERDICT_NOT_JUDGED);
-  report.set_reason("no load balancer has counted responses; load-balancers.md says which ones do");
+  report.set_reason(
+      "no load balancer reported response counts; load-balancers.md lists the load balancers that support this");
   return report;
 }
 

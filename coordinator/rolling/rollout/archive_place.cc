@@ -153,9 +153,10 @@ absl::Status ChooseResource(const v1::ClusterDescription& description, const v1:
   if (!spec->rollout().target().empty() || FindResource(description, spec->resource()) == nullptr) {
     return absl::OkStatus();
   }
-  return absl::FailedPreconditionError(absl::StrCat(
-      "archive ", archive, " belongs to resource ", absl::StrJoin(owners, ", "), " of cluster ", description.cluster(),
-      ", not to ", spec->resource(), "; if ", spec->resource(), " should have it too, give its path with --target"));
+  return absl::FailedPreconditionError(absl::StrCat("archive ", archive, " belongs to resource ",
+                                                    absl::StrJoin(owners, ", "), " of cluster ", description.cluster(),
+                                                    ", not to ", spec->resource(), "; if ", spec->resource(),
+                                                    " also needs this archive, specify the path with --target"));
 }
 
 }  // namespace jettyfleet

@@ -82,7 +82,7 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id,
                      " is not running, and did not pause after a failure (--on-failure pause), so there is nothing to "
-                     "resume; start a new one with 'jettyfleet rollout start'"));
+                     "resume; start a new rollout with 'jettyfleet rollout start'"));
   }
   const std::vector<std::string> left = NodesLeft(rollout);
   if (left.empty()) {

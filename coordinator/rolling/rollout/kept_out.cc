@@ -81,10 +81,10 @@ std::vector<std::string> KeptOutRemarks(const Operation& operation, const v1::Cl
     const bool has_problem = absl::c_any_of(description.resources(), [&](const v1::ResourceDescription& resource) {
       return !QuarantineAfter(operation, description, node, resource.name()).problem().empty();
     });
-    remarks.push_back(has_problem
-                          ? absl::StrCat(node, " returns with a rollout that fixes it, or if it passes its smoke ",
-                                         "test in 'jettyfleet node back ", node, "'")
-                          : absl::StrCat(node, " returns as soon as it passes its health check and smoke test"));
+    remarks.push_back(
+        has_problem ? absl::StrCat(node, " returns to service when a rollout repairs it, or if it passes its smoke ",
+                                   "test when you run 'jettyfleet node back ", node, "'")
+                    : absl::StrCat(node, " returns to service as soon as it passes its health check and smoke test"));
   }
   return remarks;
 }

@@ -46,7 +46,9 @@ void AddWarnings(const google::protobuf::RepeatedPtrField<std::string>& warnings
 
 void AddWarningsOfPlan(v1::TaskPlan plan, v1::MaintenanceFact* task) {
   if (plan.unfinished()) {
-    plan.add_warnings("the task's downloads were unfinished when the node left, so the node may be out for longer");
+    plan.add_warnings(
+        "the task's downloads had not finished when the node was taken out, so the node may be out of service for "
+        "longer");
   }
   AddWarnings(plan.warnings(), task);
 }

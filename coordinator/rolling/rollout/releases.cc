@@ -177,11 +177,14 @@ std::string SealRemark(const Operation& operation) {
   if (!seals || !has_rule || operation.stop.has_value()) return "";
   const IssuedAction* const last = operation.LastAttempt(SealPurpose(operation));
   if (last != nullptr && last->Answered(v1::ActionResult::OUTCOME_DONE)) return "";
-  std::string why = "the CIB of a DC with quorum could not be read in time";
+  std::string why = "the CIB could not be read in time from a DC with quorum";
   if (last != nullptr) {
     why = last->ended && !last->unanswered ? last->result.message() : "the agent on the DC did not answer";
   }
-  return absl::StrCat("earlier releases may still serve, because the rule could not be updated: ", why);
+  return absl::StrCat(
+      "earlier releases are still allowed to run, because the location rule that restricts releases could not be "
+      "updated: ",
+      why);
 }
 
 std::string MarkOf(const v1::ClusterDescription& description, const std::string& resource, const std::string& target) {

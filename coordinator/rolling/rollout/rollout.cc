@@ -238,8 +238,9 @@ std::vector<std::string> ReleaseRemarks(const Operation& operation) {
                                    "; 'jettyfleet check' shows the digests"));
   }
   if (!operation.absent_nodes.empty() && !rollout.catches_up() && !operation.visits.empty()) {
-    remarks.push_back(absl::StrCat("nodes without an instance, held back until they are brought up to date: ",
-                                   absl::StrJoin(operation.absent_nodes, ", ")));
+    remarks.push_back(
+        absl::StrCat("nodes that run no instance and cannot start one until they are brought up to date: ",
+                     absl::StrJoin(operation.absent_nodes, ", ")));
   }
   if (std::string seal = SealRemark(operation); !seal.empty()) remarks.push_back(std::move(seal));
   return remarks;

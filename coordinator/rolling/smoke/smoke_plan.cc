@@ -105,7 +105,7 @@ std::string DescribeSmokeTestProblem(const v1::ActionResult& result) {
     case v1::ActionResult::OUTCOME_DONE:
       return absl::StrCat("failed its smoke test: ", result.smoke_test().problem());
     case v1::ActionResult::OUTCOME_UNIMPLEMENTED:
-      return "cannot run the smoke test: its agent is older than the coordinator; update it";
+      return "cannot run the smoke test: its agent is older than the coordinator; update the agent";
     default:
       return absl::StrCat("cannot run the smoke test: ",
                           result.message().empty() ? "its agent did not answer" : result.message());

@@ -11,7 +11,7 @@ StepResult AllowOldAndNewRelease(StepContext* context) {
   // by one.
   if (!context->op.visits.empty()) return StepResult::Done();
   return AddContextToCibWriteFailure(
-      "the rule that controls which release may serve",
+      "the location rule that restricts which release may run",
       EnsureReleaseRuleUpdated(AdmitPurpose(context->op), /*node=*/"", MarksBeforeFirstNode(*context), context));
 }
 

@@ -66,9 +66,9 @@ StepResult AwaitFaultEffect(const NodeRun& run, StepContext* context) {
   const int peers =
       CountServing(context->view, context->dc->report.cluster(), *context->resource, {run.node}, broken_at);
   if (peers < static_cast<int>(operation.spec.min_serving())) return StepResult::Waiting("enough other nodes to serve");
-  if (!fault.leased_on_node) return StepResult::Done("its instance has ended and the others serve");
+  if (!fault.leased_on_node) return StepResult::Done("the instance has stopped and the other nodes are serving");
   StepResult noticed = AwaitServersMarkedDown(run, broken_at, context);
-  if (noticed.done()) return StepResult::Done("the fault has taken effect and the others serve");
+  if (noticed.done()) return StepResult::Done("the fault has taken effect and the other nodes are serving");
   // For a fault that may be tolerated, the wait for the load balancer ends after kToleratedAfter, because its health
   // check may not use what is broken.
   const absl::Time unnoticed_at = std::max(broken_at, operation.resumed_at) + kToleratedAfter;

@@ -30,13 +30,17 @@ StepResult AwaitInstanceBlockedByReleaseRule(const NodeRun& run, StepContext* co
     context->Ask(*host, Reach::Fact::kUnits, kGatePoll, since);
   }
   if (IsStoppedAndBlockedByReleaseRule(run, since, *context))
-    return StepResult::Done("it may not serve, and its instance is stopped");
+    return StepResult::Done("the instance is stopped, and a location rule keeps it from starting");
   const absl::Time deadline = since + FromProto(spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the node to be stopped and held back");
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
-                            absl::StrCat("node ", run.node, " must be in the cluster, stopped and held back by ",
-                                         MarkOf(context->view.description, spec.resource(), spec.rollout().target())));
+  if (context->now < deadline) {
+    return StepResult::Waiting("the node's instance to be stopped and blocked by a location rule");
+  }
+  return StepResult::Failed(
+      v1::StopRequested::CAUSE_GATE,
+      absl::StrCat("node ", run.node,
+                   " must be a cluster member, with its instance stopped and blocked by location rule ",
+                   MarkOf(context->view.description, spec.resource(), spec.rollout().target())));
 }
 
 }  // namespace

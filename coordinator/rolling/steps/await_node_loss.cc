@@ -29,7 +29,7 @@ StepResult RecordNodeLostOrRecovered(const NodeRun& run, bool is_member, bool is
                               absl::StrCat("it is unknown whether the fault took effect: an agent did not answer, and ",
                                            run.node, " is unchanged"));
   }
-  return StepResult::Waiting("the cluster to lose the node");
+  return StepResult::Waiting("the cluster to detect the loss of the node");
 }
 
 StepResult AwaitNodeLoss(const NodeRun& run, StepContext* context) {
@@ -55,8 +55,8 @@ StepResult AwaitNodeLoss(const NodeRun& run, StepContext* context) {
   if (!EnoughServe(context->op, context->view, dc->report.cluster(), run, run.Reached(v1::NODE_STEP_LEAVE))) {
     return StepResult::Waiting("enough other nodes to serve");
   }
-  return StepResult::Done(was_noticed ? "the cluster has recovered and the others serve"
-                                      : "it recovered in place and the others serve");
+  return StepResult::Done(was_noticed ? "the cluster has recovered and the other nodes are serving"
+                                      : "the node recovered in place and the other nodes are serving");
 }
 
 }  // namespace

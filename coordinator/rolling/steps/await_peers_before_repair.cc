@@ -40,9 +40,9 @@ StepResult AwaitPeersBeforeRepair(const NodeRun& run, StepContext* context) {
   const absl::Time baseline_end = BaselineSince(operation, run) + FromProto(operation.spec.baseline());
   const absl::Time deadline = std::max(since, baseline_end) + FromProto(operation.spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("enough other nodes to take clients");
-  return GateClosedFailure(
-      run, absl::StrCat("too few other instances take clients; min_serving is ", operation.spec.min_serving()));
+  if (context->now < deadline) return StepResult::Waiting("enough other nodes to receive client traffic");
+  return GateClosedFailure(run, absl::StrCat("too few other instances receive client traffic; min_serving is ",
+                                             operation.spec.min_serving()));
 }
 
 }  // namespace

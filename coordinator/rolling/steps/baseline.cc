@@ -90,7 +90,7 @@ StepResult AwaitFirstProbeResponse(const NodeRun& run, absl::Time deadline, Step
   const v1::TrafficSummary* const measured = FeltIn(context->input.traffic.windows, BaselineWindow(context->op, run));
   context->WakeAt(deadline);
   if (measured != nullptr && measured->requests() > 0) return StepResult::Done();
-  if (context->now < deadline) return StepResult::Waiting("the first answer to the probe");
+  if (context->now < deadline) return StepResult::Waiting("the first response to the test traffic");
   return StepResult::Failed(v1::StopRequested::CAUSE_GATE, WhyNoAnswer(own.traffic.url(), measured));
 }
 
@@ -101,7 +101,7 @@ StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepCont
       TakeAuditBaseline({context->view, survey.since, LeftoversByNode(survey, *context)});
   if (baseline.ok()) return context->RecordBaseline(run.node, *baseline);
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the facts of the audit's baseline");
+  if (context->now < deadline) return StepResult::Waiting("agents to report the initial state for the audit");
   return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
                             absl::StrCat("the pre-drill state needed to audit ", run.node,
                                          " could not be recorded: ", baseline.status().message()));
@@ -112,7 +112,7 @@ StepResult AwaitDcForPrediction(const NodeRun& run, absl::Time deadline, StepCon
   if (context->dc != nullptr) return StepResult::Done();
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("a DC with quorum");
-  return GateClosedFailure(run, "there is no DC with quorum now");
+  return GateClosedFailure(run, "there is currently no DC with quorum");
 }
 
 }  // namespace

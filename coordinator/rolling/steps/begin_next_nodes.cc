@@ -34,7 +34,7 @@ StepResult AwaitFreshDcReport(StepContext* context) {
   // The deadline does not apply before the first node, because staging a release may have used it up, and no node is
   // out of service yet.
   if (context->now < deadline || operation.visits.empty()) return StepResult::Waiting("a DC with quorum");
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, "there is no DC with quorum now");
+  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, "there is currently no DC with quorum");
 }
 
 StepResult CheckMaintenanceWindow(const std::set<std::string>& remaining, const StepContext& context) {
@@ -43,8 +43,8 @@ StepResult CheckMaintenanceWindow(const std::set<std::string>& remaining, const 
     return StepResult::Done();
   return StepResult::Failed(
       v1::StopRequested::CAUSE_WINDOW,
-      absl::StrCat("a node may take ", absl::FormatDuration(LongestVisit(spec)),
-                   ", but the window closes earlier; not drilled: ", absl::StrJoin(remaining, ", ")));
+      absl::StrCat("drilling another node could take ", absl::FormatDuration(LongestVisit(spec)),
+                   ", but the schedule's window closes before then; not drilled: ", absl::StrJoin(remaining, ", ")));
 }
 
 std::vector<std::string> ChooseNextGroup(std::set<std::string> remaining, const StepContext& context) {

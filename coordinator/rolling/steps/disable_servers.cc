@@ -33,7 +33,8 @@ StepResult AwaitVerifiedDrain(const NodeRun& run, const LbDrain& drain, KeptConn
   if (verdict.state == DrainVerdict::kCannotBeVerified && NeedsTrafficSeenByNode(run, *context)) {
     return context->RecordMilestone(run.node, v1::NODE_STEP_DRAIN_UNVERIFIED);
   }
-  return StepResult::DoneIf(verdict.state != DrainVerdict::kUndecided, "the node to see that no more requests arrive");
+  return StepResult::DoneIf(verdict.state != DrainVerdict::kUndecided,
+                            "the node to confirm that it no longer receives requests");
 }
 
 StepResult DisableNodeServers(const NodeRun& run, StepContext* context) {
@@ -61,7 +62,7 @@ absl::Time DisableDeadlineAt(const NodeRun& run, const StepContext& context) {
 }
 
 std::string ExplainLateDisable(const NodeRun&, const StepContext&) {
-  return "the load balancers did not report its servers in maintenance in time";
+  return "the load balancers did not confirm in time that the node's servers are in maintenance";
 }
 
 constexpr StepDeadline kDisableDeadline = {.at = DisableDeadlineAt, .explain = ExplainLateDisable};

@@ -71,7 +71,7 @@ absl::Time DrainDeadlineAt(const NodeRun& run, const StepContext& context) {
 }
 
 std::string ExplainLateDrain(const NodeRun&, const StepContext&) {
-  return "the load balancers did not report its servers in drain in time";
+  return "the load balancers did not confirm in time that the node's servers are draining";
 }
 
 constexpr StepDeadline kDrainStateDeadline = {.at = DrainDeadlineAt, .explain = ExplainLateDrain};

@@ -11,7 +11,9 @@ namespace {
 // Returns Done when another node, as the DC, reports that the node has left the cluster cleanly. From then on the node
 // is not fenced, whatever the operator does to it.
 StepResult AwaitCleanDeparture(const NodeRun& run, StepContext* context) {
-  if (context->dc == nullptr || context->dc->host == run.node) return StepResult::Waiting("another node to be the DC");
+  if (context->dc == nullptr || context->dc->host == run.node) {
+    return StepResult::Waiting("another node to become the DC");
+  }
   context->Ask(*context->dc, Reach::Fact::kCluster, kClusterPoll, context->op.resumed_at);
   return StepResult::DoneIf(NodeIsGone(run, context->view, context->op.resumed_at), "the node to leave the cluster");
 }
@@ -20,7 +22,7 @@ StepResult HandNodeToOperator(const NodeRun& run, StepContext* context) {
   const v1::MaintenanceFact* const task = FindTask(context->op, context->view, run.node);
   const bool has_stopped_cluster = task != nullptr && task->phase() == v1::MaintenanceFact::PHASE_TASK;
   RETURN_UNLESS_DONE(has_stopped_cluster ? AwaitCleanDeparture(run, context) : RunTask(run, context));
-  return StepResult::Done("it has left the cluster for manual maintenance");
+  return StepResult::Done("the node has left the cluster for manual maintenance");
 }
 
 }  // namespace

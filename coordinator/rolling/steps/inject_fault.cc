@@ -26,7 +26,7 @@ StepResult SendFault(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(AwaitOpenGate(run, GateScope::kBeforeVisit, since, context));
   const HostView* const agent = ChooseFaultAgent(run, *context);
   if (context->resource == nullptr || context->dc == nullptr || agent == nullptr) {
-    return StepResult::Waiting("an agent that can carry out the fault");
+    return StepResult::Waiting("an agent that can inject the fault");
   }
   if (context->dc->host == run.node && !run.HasReached(v1::NODE_STEP_IS_DC)) {
     return context->RecordMilestone(run.node, v1::NODE_STEP_IS_DC);

@@ -29,7 +29,7 @@ absl::Time LastReleaseRuleUpdateAt(const Operation& operation) {
 
 StepResult AwaitCibReadAfter(absl::Time since, StepContext* context) {
   context->Ask(*context->dc, Reach::Fact::kCib, kClusterPoll, since);
-  return StepResult::DoneIf(context->dc->fresh.cib >= since, "a new reading of the CIB");
+  return StepResult::DoneIf(context->dc->fresh.cib >= since, "the CIB to be read again");
 }
 
 // Returns true if the operation has sent an action after `write`, which proves that this step was done. Acquiring or
@@ -55,7 +55,10 @@ StepResult RemoveReleaseRule(const v1::RolloutPart& part, StepContext* context) 
   const bool is_gone = FindReleaseRule(*dc, mark) == nullptr;
   if (last == nullptr && is_gone) return StepResult::Done();
   const Goal goal = JudgeGoal(operation, purpose, dc->fresh.cib, is_gone);
-  if (goal != Goal::kIssue) return StepResult::DoneIf(goal != Goal::kWaiting, "the release rule to be removed");
+  if (goal != Goal::kIssue) {
+    return StepResult::DoneIf(goal != Goal::kWaiting,
+                              "the removal of the location rule that restricts which release may run");
+  }
   v1::Action action;
   action.mutable_remove_location()->set_id(mark);
   action.set_also_in_transition(true);

@@ -95,7 +95,7 @@ StepResult PlanNodes(StepContext* context) {
     const absl::Time deadline = since + FromProto(operation.spec.gate_deadline());
     context->WakeAt(deadline);
     return context->now < deadline ? StepResult::Waiting("a DC with quorum")
-                                   : RefuseOperation("there is no DC with quorum now");
+                                   : RefuseOperation("there is currently no DC with quorum");
   }
   const std::vector<std::string> in_maintenance = NodesInManualMaintenance(*context);
   const absl::StatusOr<std::set<std::string>> targets = ChooseTargetNodes(in_maintenance, *context);

@@ -29,8 +29,8 @@ const v1::HttpFact* LatestReadinessResponse(const HostView& host, const std::str
 }
 
 std::string DescribeReadinessAnswer(const HostView& host, const v1::HttpFact* answer) {
-  if (!host.connected) return "the agent there is not connected";
-  if (answer == nullptr) return "the agent there is too old for ready_for_next; update it";
+  if (!host.connected) return "the node's agent is not connected";
+  if (answer == nullptr) return "the node's agent is too old for ready_for_next; update it";
   if (answer->status() == 0) return answer->error();
   return absl::StrCat("it answered ", answer->status(), answer->version().empty() ? "" : ": ", answer->version());
 }
@@ -52,17 +52,17 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
   const bool lacks_final_answer = host.connected && host.fresh.next < deadline;
   const absl::Duration grace = lacks_final_answer ? FromProto(context->op.spec.gate_deadline()) : absl::ZeroDuration();
   if (context->now < deadline + grace) {
-    return StepResult::Waiting("the application to allow the next node");
+    return StepResult::Waiting("the application to confirm that the next node may be taken out");
   }
   // A rollback goes on despite the timeout, because stopping half-way would leave two releases in service.
   if (is_rollback) return StepResult::Done();
   const std::string seen = lacks_final_answer
-                               ? "the agent there did not answer; see its log: journalctl -u jettyfleet-agent"
+                               ? "the node's agent did not answer; see its log: journalctl -u jettyfleet-agent"
                                : DescribeReadinessAnswer(host, answer);
   return StepResult::Failed(
       v1::StopRequested::CAUSE_DEADLINE,
       absl::StrCat("node ", node, ": ", resource.ready_for_next().path(), " did not confirm within ",
-                   absl::FormatDuration(timeout), " that the next node may leave; ", seen));
+                   absl::FormatDuration(timeout), " that the next node may be taken out; ", seen));
 }
 
 StepResult AwaitReadinessForNextNode(const NodeRun& run, StepContext* context) {

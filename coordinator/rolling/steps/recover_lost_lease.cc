@@ -21,7 +21,8 @@
 namespace jettyfleet {
 namespace {
 
-constexpr char kLostLeaseRemark[] = "its lease had expired, or was about to, when the coordinator came back";
+constexpr char kLostLeaseRemark[] =
+    "the node's lease had expired, or was about to expire, when the coordinator came back";
 
 // Returns when the last removal of the node's eviction or bans from the CIB ended, or when the coordinator resumed if
 // that is later.
@@ -57,7 +58,7 @@ StepResult ReturnBrokenNodeToRotation(const NodeRun& run, const HostView& host, 
     if (server.lb != nullptr) context->Ask(*server.lb, Reach::Fact::kLbServers, kLbPoll);
   }
   const v1::NodeHealth health = JudgeClients(context->view, *context->resource, run.node, since).health;
-  return StepResult::DoneIf(health != v1::NODE_HEALTH_UNCLEAR, "the node's health to become clear");
+  return StepResult::DoneIf(health != v1::NODE_HEALTH_UNCLEAR, "a conclusive health check result for the node");
 }
 
 absl::Time LostLeaseDeadlineAt(const NodeRun& run, const StepContext& context) {
@@ -68,7 +69,7 @@ absl::Time LostLeaseDeadlineAt(const NodeRun& run, const StepContext& context) {
 }
 
 std::string ExplainLostLease(const NodeRun&, const StepContext&) {
-  return "its lease expired while the coordinator was unavailable, and it did not return to service";
+  return "its lease expired while the coordinator was unavailable, and the node did not return to service";
 }
 
 }  // namespace

@@ -71,11 +71,13 @@ RepairChoice ChooseNodesToRepair(const NodeRun& run, absl::Time since, const Ste
       without_clients = {without_clients.contains(run.node) ? run.node : *without_clients.begin()};
     }
     return {std::move(without_clients), v1::NODE_HEALTH_SICK,
-            "it is down, according to both the node and every load balancer"};
+            "the instance is down, according to both the node and every load balancer"};
   }
   if (unclear.empty()) return {};
   const auto chosen = unclear.contains(run.node) ? unclear.find(run.node) : unclear.begin();
-  return {{chosen->first}, v1::NODE_HEALTH_UNCLEAR, absl::StrCat("it is unclear whether it serves: ", chosen->second)};
+  return {{chosen->first},
+          v1::NODE_HEALTH_UNCLEAR,
+          absl::StrCat("it is unclear whether the node is serving: ", chosen->second)};
 }
 
 bool AreChosenNodesAlreadyAtGate(const std::vector<const NodeRun*>& group, const RepairChoice& choice) {
@@ -124,7 +126,7 @@ StepResult PutBrokenNodesFirst(const NodeRun& run, StepContext* context) {
   const bool may_settle = is_unclear && run.health != v1::NODE_HEALTH_UNCLEAR && context->now < settled_at;
   if (!may_settle && AreChosenNodesAlreadyAtGate(group, choice)) return StepResult::Done();
   PollGateFacts(since, context);
-  if (may_settle) return StepResult::Waiting("a node's health to become clear");
+  if (may_settle) return StepResult::Waiting("a conclusive health check result for a node");
   return StepResult::Move(MakeTransitionsForRepairChoice(group, choice));
 }
 

@@ -43,7 +43,7 @@ StepResult StartTask(const NodeRun& run, StepContext* context) {
   const std::string purpose = PurposeOn(context->op, run.node, "task");
   const Goal goal = JudgeGoal(context->op, purpose, host->fresh.units, /*seen=*/false);
   if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose, "answer the request to start the task");
-  if (goal != Goal::kIssue) return StepResult::Waiting("the node to report its task");
+  if (goal != Goal::kIssue) return StepResult::Waiting("the node to report the status of its task");
   // The task is not sent if the node's standby or drain expired while the coordinator was away, because it may serve
   // again.
   if (HasLostHold(context->op, run, context->view)) return RecoverFromLostLease(run, context);
@@ -116,11 +116,11 @@ absl::Time TaskDeadlineAt(const NodeRun& run, const StepContext& context) {
 std::string ExplainLateTask(const NodeRun& run, const StepContext& context) {
   const v1::MaintenanceFact* const task = FindTask(context.op, context.view, run.node);
   if (task != nullptr && task->phase() == v1::MaintenanceFact::PHASE_REBOOT) {
-    return "it did not come back in time after its reboot; look at its console";
+    return "the node did not come back in time after its reboot; check its console";
   }
   return absl::StrCat("task ", context.op.spec.rollout().task().name(), " exceeded its time limit",
                       task == nullptr || task->problem().empty() ? "" : absl::StrCat(": ", task->problem()),
-                      "; the task is not killed, and the node returns by itself when the task ends");
+                      "; the task is not killed, and the node returns to service automatically when the task ends");
 }
 
 }  // namespace

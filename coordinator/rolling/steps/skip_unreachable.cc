@@ -17,9 +17,9 @@ StepResult SkipUnreachable(const NodeRun& run, StepContext* context) {
   if (why.empty()) return StepResult::Done();
   const bool is_held_back = IsLeftToReleaseRule(operation, context->view, run.node);
   v1::NodeReport report = BuildNodeReport(operation, run, context->view, context->input.traffic);
-  report.set_problem(
-      absl::StrCat("left out: ", why,
-                   is_held_back ? "; the cluster keeps it from serving until it has been brought up to date" : ""));
+  report.set_problem(absl::StrCat(
+      "left out: ", why,
+      is_held_back ? "; the cluster keeps the node from serving until it has been brought up to date" : ""));
   return StepResult::EndNode(report);
 }
 

@@ -31,7 +31,7 @@ absl::Duration StagingTimeout(const v1::RolloutSpec& rollout) {
 const char* UpdateAdvice(const v1::RolloutPart& part, const v1::ActionResult& result) {
   const bool is_mistaken = !IsConfigurationPart(part) && !absl::StrContains(result.message(), part.target()) &&
                            absl::StrContains(result.message(), "configuration");
-  return is_mistaken ? "; if its agent is older than the coordinator, update it" : "";
+  return is_mistaken ? "; if the node's agent is older than the coordinator, update the agent" : "";
 }
 
 StepResult StageReleasePart(const std::string& node, const v1::RolloutPart& part, std::size_t index,
@@ -92,7 +92,7 @@ StepResult StageRelease(StepContext* context) {
   if (context->now < began + timeout) return all;
   return StepResult::Failed(
       v1::StopRequested::CAUSE_DEADLINE,
-      absl::StrCat("the archive was not staged on every node in ", absl::FormatDuration(timeout)));
+      absl::StrCat("the archive was not staged on every node within ", absl::FormatDuration(timeout)));
 }
 
 }  // namespace

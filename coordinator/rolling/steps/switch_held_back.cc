@@ -20,7 +20,7 @@ StepResult SwitchReleaseWhileRuleBlocksInstance(const NodeRun& run, StepContext*
     down_until = context->now + kSwitchTimeout + kSwitchReserve;
   }
   RETURN_UNLESS_DONE(EnsureReleaseSwitched(run, down_until, context));
-  return StepResult::Done("it has the same archive as the other nodes");
+  return StepResult::Done("the node has the same archive as the other nodes");
 }
 
 absl::Time CatchUpDeadlineAt(const NodeRun& run, const StepContext& context) {
@@ -28,7 +28,7 @@ absl::Time CatchUpDeadlineAt(const NodeRun& run, const StepContext& context) {
 }
 
 std::string ExplainLateCatchUp(const NodeRun&, const StepContext& context) {
-  return absl::StrCat("it was not brought up to date within ",
+  return absl::StrCat("the node was not brought up to date within ",
                       absl::FormatDuration(FromProto(context.op.spec.step_deadline())));
 }
 

@@ -70,17 +70,17 @@ StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> d
       return NoAnswer(context->op, purpose, "answer the request to change the archive");
     case Goal::kWaiting:
       context->Ask(*host, Reach::Fact::kUnits, kUnitPoll, context->op.ShownSince(purpose));
-      return StepResult::Waiting("the switch to be confirmed");
+      return StepResult::Waiting("the agent to confirm the release switch");
     case Goal::kIssue:
       break;
   }
   if (context->resource == nullptr || !down_until.has_value())
-    return StepResult::Waiting("proof that the instance stays down");
+    return StepResult::Waiting("confirmation that the instance will remain stopped");
   const absl::Time before = *down_until - kSwitchReserve;
   if (context->now + kShortestSwitch >= before) {
     return StepResult::Failed(
         v1::StopRequested::CAUSE_DEADLINE,
-        absl::StrCat("too little of the lease is left to change the archive on ", run.node, "; use a longer lease"));
+        absl::StrCat("the lease expires too soon to change the archive on ", run.node, "; use a longer lease"));
   }
   return context->Send(run.node, run.node, purpose, SwitchReleaseAction(run, before, *context), kSwitchTimeout);
 }

@@ -73,7 +73,8 @@ StepResult Refusal(const IssuedAction& trial, const Application& application) {
                                : absl::StrCat(" (its output ends with: ", absl::StrJoin(verdict.output(), " | "), ")");
   return StepResult::Failed(
       v1::StopRequested::CAUSE_GATE,
-      absl::StrCat(subject, " ", trial.node, " fails the smoke test before any change: ", verdict.problem(), output,
+      absl::StrCat(subject, " ", trial.node, " already fails the smoke test before any change: ", verdict.problem(),
+                   output,
                    "; correct smoke_test in the description, or use --smoke-test no-trial if this rollout is meant to "
                    "fix that"));
 }

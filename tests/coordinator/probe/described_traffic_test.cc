@@ -175,7 +175,7 @@ TEST(DescribedTrafficTest, CredentialsComeFromAPrivateFile) {
   EXPECT_THAT(problem(), HasSubstr(absl::StrCat("chown jettyfleet ", file)));
   std::ofstream(file) << "token\n";
   chmod(file.c_str(), 0644);
-  EXPECT_THAT(problem(), HasSubstr("others can read it"));
+  EXPECT_THAT(problem(), HasSubstr("other users can read this file"));
   chmod(file.c_str(), 0600);
   EXPECT_THAT(problem(), HasSubstr("/probe: must contain USER:PASSWORD"));
   (*traffic.mutable_headers())["Authorization"] = "Bearer ${secret}";

@@ -33,8 +33,8 @@ TEST(TrafficSettingsTest, RefusesWithAReason) {
     const char* reason;
   } kCases[] = {
       {[](Description* d) { d->clear_url(); }, "traffic url"},
-      {[](Description* d) { d->set_requests_per_second(5001); }, "requests_per_second is 5001 and may be at most 5000"},
-      {[](Description* d) { d->set_virtual_users(1001); }, "virtual_users is 1001 and may be at most 1000"},
+      {[](Description* d) { d->set_requests_per_second(5001); }, "requests_per_second is 5001; the maximum is 5000"},
+      {[](Description* d) { d->set_virtual_users(1001); }, "virtual_users is 1001; the maximum is 1000"},
       {[](Description* d) { d->mutable_timeout()->set_nanos(1000); }, "traffic timeout is 1us"},
       {[](Description* d) { d->mutable_timeout()->set_seconds(-1); }, "traffic timeout is -1s"},
       {[](Description* d) { d->mutable_timeout()->set_seconds(61); }, "must be 10ms to 1m"},

@@ -190,7 +190,7 @@ std::vector<DecideCase> Auditings() {
       {"and_fails_at_last", With(Auditing(), AllLooked("node-01/after", absl::Seconds(20))),
        [](ClusterView* v) { v->load_balancers["lb-01"].connected = false; }, absl::Seconds(50),
        "audit of node-01 ended\n"
-       "stop AUDIT: audit load-balancers (unknown): lb-01: its agent is not connected\n"},
+       "stop AUDIT: audit load-balancers (unknown): lb-01: the agent is not connected\n"},
       {"what_is_left_is_looked_at_again", With(Auditing(), AllLooked("node-01/after", absl::Seconds(20), TableLeft())),
        nothing, absl::Seconds(22), "act d-1/node-01/after-node-01/7.2 on node-01\n"},
       {"what_is_gone_then_is_gone",
@@ -202,8 +202,8 @@ std::vector<DecideCase> Auditings() {
             Looked("node-01/after", "node-01", absl::Seconds(24), TableLeft(), 2)),
        nothing, absl::Seconds(25),
        "audit of node-01 ended\n"
-       "stop AUDIT: audit packet-filter: node-01: its packet filter still has the table jettyfleet-d-1-node-01-fault; "
-       "'nft delete table inet jettyfleet-d-1-node-01-fault' there\n"},
+       "stop AUDIT: audit packet-filter: node-01: the node still has the nftables table jettyfleet-d-1-node-01-fault; "
+       "'nft delete table inet jettyfleet-d-1-node-01-fault' on that node\n"},
       {"nothing_is_believed_from_an_earlier_audit", Auditing(AllLooked("node-01/after", absl::Seconds(10))), nothing,
        absl::Seconds(21),
        "act d-1/node-01/after-node-01/7.2 on node-01\n"
@@ -224,7 +224,7 @@ std::vector<DecideCase> Auditings() {
        With(With(AtTheEnd(), {AuditBegan()}), AllLooked("end/after", absl::Seconds(34))), freeze_lease,
        absl::Seconds(35),
        "audit of all ended\n"
-       "stop AUDIT: audit leases: node-01: it still holds lease jettyfleet-d-1-node-01-fault (unit-freeze); run "
+       "stop AUDIT: audit leases: node-01: the node still holds lease jettyfleet-d-1-node-01-fault (unit-freeze); run "
        "'jettyfleet restore c'\n"},
   };
 }

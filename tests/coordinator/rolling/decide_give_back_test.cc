@@ -201,8 +201,8 @@ std::vector<DecideCase> GivingBack() {
          Server(v, "node-01")->set_check_status("L4CON");
        },
        absl::Seconds(90),
-       "stop DEADLINE: node node-01: it had not recovered 1m after it was allowed to run again; still waiting for its "
-       "load balancers to report it up (lb-01 says DOWN, check L4CON)\n"},
+       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again; still "
+       "waiting for its load balancers to report it up (lb-01 says DOWN, check L4CON)\n"},
       {"a_check_that_fails_is_not", Returned(),
        [](ClusterView* v) {
          Dc(v)->set_idle(v1::ANSWER_NO);
@@ -234,8 +234,8 @@ std::vector<DecideCase> GivingBack() {
        },
        absl::Seconds(40), ""},
       {"it_has_said_no_for_too_long", AskingForNext(), [](ClusterView* v) { DescribeNext(v, 503); }, absl::Seconds(41),
-       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may leave; it answered 503: "
-       "40 % filled\n"},
+       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may be taken out; it answered "
+       "503: 40 % filled\n"},
       {"a_rollback_does_not_stop_for_it", AskingForNextOnTheWayBack(), [](ClusterView* v) { DescribeNext(v, 503); },
        absl::Seconds(41), "node ended\ntraffic node-01/bake\n"},
       {"but_asks_it", AskingForNextOnTheWayBack(), [](ClusterView* v) { DescribeNext(v, 503); }, absl::Seconds(40), ""},
@@ -264,11 +264,11 @@ std::vector<DecideCase> GivingBack() {
          v->nodes["node-01"].fresh.next = Noon();
        },
        absl::Seconds(51),
-       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may leave; the agent there "
-       "did not answer; see its log: journalctl -u jettyfleet-agent\n"},
+       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may be taken out; the node's "
+       "agent did not answer; see its log: journalctl -u jettyfleet-agent\n"},
       {"an_agent_that_does_not_know_it", AskingForNext(), [](ClusterView* v) { DescribeNext(v, 0); }, absl::Seconds(41),
-       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may leave; the agent there is "
-       "too old for ready_for_next; update it\n"},
+       "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may be taken out; the node's "
+       "agent is too old for ready_for_next; update it\n"},
       {"not_while_one_does_not", InRotation(),
        [](ClusterView* v) { v->nodes["node-03"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO); },
        absl::Seconds(36), ""},
@@ -292,8 +292,8 @@ std::vector<DecideCase> GivingBack() {
          v->nodes["node-01"].report.mutable_http(0)->set_status(503);
        },
        absl::Seconds(82),
-       "stop DEADLINE: node node-01: it had not recovered 1m after it was allowed to run again; still waiting for the "
-       "expected HTTP response (it answered 503)\n"},
+       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again; still "
+       "waiting for the expected HTTP response (it answered 503)\n"},
   };
 }
 

@@ -364,13 +364,13 @@ std::vector<DecideCase> Rollouts() {
        },
        absl::Seconds(15), ""},
       {"what_is_not_seen_for_long_stops_it", AllStaged(), unseen, kLater,
-       "stop ACTION_FAILED: the rule that controls which release may serve cannot be written to the CIB: "
-       "jettyfleet-release-web-app.war, which controls which release may serve, is gone from the CIB: it was removed, "
-       "or a pcs command wrote back an older copy of the configuration\n"},
+       "stop ACTION_FAILED: the location rule that restricts which release may run cannot be written to the CIB: "
+       "jettyfleet-release-web-app.war, the location rule that restricts which release may run, is gone from the CIB: "
+       "it was removed, or a pcs command wrote back an older copy of the configuration\n"},
       {"a_refusal_to_tell_stops_it",
        With(OnlyStaged(), {Admitting(), EndedWith(kAdmit, v1::ActionResult::OUTCOME_REFUSED)}), unseen, kLater,
-       "stop ACTION_FAILED: the rule that controls which release may serve cannot be written to the CIB: node-02: "
-       "refused\n"},
+       "stop ACTION_FAILED: the location rule that restricts which release may run cannot be written to the CIB: "
+       "node-02: refused\n"},
       {"what_was_lost_is_told_again", With(OnlyStaged(), {Admitting(), Unanswered(kAdmit)}), unseen, kLater,
        "act d-1/releases/admit/7.2 on node-02\n"},
       {"then_the_first_node", AllStaged(), nothing, kLater, "enter node-01 GATE\n"},
@@ -467,8 +467,8 @@ std::vector<DecideCase> Rollouts() {
       {"and_seen_there", Switched(), Leave, absl::Seconds(38), ""},
       {"soon", Switched(), Leave, kLater,
        "stop ACTION_FAILED: the release of node-01 cannot be written to the CIB: "
-       "jettyfleet-release-web-app.war, which controls which release may serve, is gone from the CIB: it was removed, "
-       "or a pcs command wrote back an older copy of the configuration\n"},
+       "jettyfleet-release-web-app.war, the location rule that restricts which release may run, is gone from the CIB: "
+       "it was removed, or a pcs command wrote back an older copy of the configuration\n"},
       {"a_mark_that_was_lost_again_is_put_back", Switched(),
        [](ClusterView* v) {
          LeaveMarked(v);
@@ -482,7 +482,7 @@ std::vector<DecideCase> Rollouts() {
       {"a_refusal_stops_it", With(Gone(), {Switching(), EndedWith(kSwitch, v1::ActionResult::OUTCOME_REFUSED)}), Leave,
        kLater, "stop ACTION_FAILED: action d-1/node-01/switch/7.1 on node-01: refused\n"},
       {"not_shortly_before_the_leases_end", short_hold, Leave, absl::Seconds(44),
-       "stop DEADLINE: too little of the lease is left to change the archive on node-01; use a longer lease\n"},
+       "stop DEADLINE: the lease expires too soon to change the archive on node-01; use a longer lease\n"},
       {"a_restart_changes_nothing", Restarting(Gone()), Leave, kLater, "enter node-01 RESTORE\n"},
       {"nothing_is_given_back_under_a_switch",
        With(Gone(),

@@ -73,8 +73,8 @@ std::vector<DecideCase> Stopping() {
          v->traffic.windows[""].set_failures(1);
        },
        kNow,
-       "stop CLUSTER: jettyfleet-d-1-node-01, which keeps node-01 out, is gone from the CIB: it was removed, or a pcs "
-       "command wrote back an older copy of the configuration\n"},
+       "stop CLUSTER: jettyfleet-d-1-node-01, which keeps node-01 out of service, is gone from the CIB: it was "
+       "removed, or a pcs command wrote back an older copy of the configuration\n"},
       {"not_by_what_was_read_before_it_was_there", leaving,
        [](ClusterView* v) {
          Leave(v);
@@ -83,8 +83,8 @@ std::vector<DecideCase> Stopping() {
        },
        kNow, "reach LEAVE\n"},
       {"one_that_was_removed_is_back", GivenBack(), Hold, absl::Seconds(40),
-       "stop CLUSTER: jettyfleet-d-1-node-01, which kept node-01 out and had been removed, is in the CIB again: a pcs "
-       "command wrote back an older copy of the configuration\n"},
+       "stop CLUSTER: jettyfleet-d-1-node-01, which kept node-01 out of service, was removed but has reappeared in the "
+       "CIB: a pcs command wrote back an older copy of the configuration\n"},
       {"not_by_what_was_read_before_that", GivenBack(),
        [](ClusterView* v) {
          Hold(v);
@@ -152,7 +152,7 @@ std::vector<DecideCase> Stopping() {
            v->nodes[node].report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
          }
        },
-       kNow, "stop CLUSTER: only 0 other instances serve, min_serving is 1\n"},
+       kNow, "stop CLUSTER: only 0 other instances are serving, but min_serving is 1\n"},
       {"a_new_dc_does_not_know_yet_what_runs_where", leaving,
        [](ClusterView* v) {
          Leave(v);
@@ -167,7 +167,7 @@ std::vector<DecideCase> Stopping() {
            v->nodes[node].report.mutable_units(0)->set_active_state("inactive");
          }
        },
-       kNow, "stop CLUSTER: only 0 other instances serve, min_serving is 1\n"},
+       kNow, "stop CLUSTER: only 0 other instances are serving, but min_serving is 1\n"},
       {"not_knowing_is_no_reason_yet", leaving,
        [](ClusterView* v) {
          Leave(v);
@@ -180,7 +180,8 @@ std::vector<DecideCase> Stopping() {
          for (auto& [name, host] : v->nodes) host.connected = false;
        },
        absl::Seconds(73),
-       "stop DEADLINE: node node-01: its instance was not seen to stop within 1m: the state of its unit is unknown\n"},
+       "stop DEADLINE: node node-01: its instance was not reported as stopped within 1m: the state of its unit is "
+       "unknown\n"},
       {"a_refused_act",
        [] {
          auto records = Visiting(v1::NODE_STEP_ACT);

@@ -212,8 +212,8 @@ std::vector<DecideCase> TakingOut() {
       {"or_another_ones", RenewalRefused(),
        [](ClusterView* v) { v->nodes["node-02"].report.mutable_cib()->mutable_ours(0)->set_operation_id("d-2"); },
        absl::Seconds(70),
-       "stop CLUSTER: the operation's lock is gone: the CIB again has the lock of d-2, which has ended: a pcs command "
-       "wrote back an older copy of the configuration\n"},
+       "stop CLUSTER: the operation's lock is gone: the lock of finished operation d-2 has reappeared in the CIB: a "
+       "pcs command wrote back an older copy of the configuration\n"},
       {"what_was_read_of_the_cib_before_counts_not", RenewalRefused(),
        [](ClusterView* v) {
          v->nodes["node-02"].report.mutable_cib()->clear_ours();
@@ -250,7 +250,7 @@ std::vector<DecideCase> TakingOut() {
        [](ClusterView* v) { v->nodes["node-02"].connected = false; }, absl::Seconds(10), ""},
       {"a_dc_that_stays_away_closes_the_gate", Measuring(absl::nullopt),
        [](ClusterView* v) { v->nodes["node-02"].connected = false; }, absl::Seconds(40),
-       "stop GATE: gate closed for node-01: there is no DC with quorum now\n"},
+       "stop GATE: gate closed for node-01: there is currently no DC with quorum\n"},
       {"fewer_answers_than_are_enough", MeasuringUntil(100), Answered(99, 0), absl::Seconds(8), ""},
       {"failures_are_no_answers", MeasuringUntil(100), Answered(104, 5), absl::Seconds(8), ""},
       {"enough_of_them_end_the_baseline", MeasuringUntil(100), Answered(105, 5), absl::Seconds(8),

@@ -259,7 +259,7 @@ TEST(DecideTaskTest, TheReportWarnsOfUnfinishedDownloads) {
   v1::NodeReport report;
   ReportTask(operation, operation.visits.back(), situation, &report);
   ASSERT_EQ(report.maintenance().warnings_size(), 1);
-  EXPECT_TRUE(report.maintenance().warnings(0).starts_with("the task's downloads were unfinished"));
+  EXPECT_TRUE(report.maintenance().warnings(0).starts_with("the task's downloads had not finished"));
 }
 
 TEST(DecideTaskTest, DownloadsAreFinishedBeforeTheFirstNodeLeaves) {

@@ -34,7 +34,7 @@ TEST(Decide, RefusesAHoldThatIsTooShort) {
   }
   const Operation operation = OperationFrom(records, Noon());
   EXPECT_EQ(Show(Decide(operation, view, {}, Noon() + absl::Seconds(59))),
-            "stop DEADLINE: only 11s of the lease are left after draining node-01; use a longer lease\n");
+            "stop DEADLINE: only 11s of the lease remains after draining node-01; use a longer lease\n");
 }
 
 TEST(Decide, ARefusalTellsOfAClockThatIsAhead) {

@@ -34,7 +34,8 @@ TEST(Gate, RefusesToKillAUnitWithoutAMainProcess) {
   unit->set_sub_state("running");
   EXPECT_EQ(judge(v1::SCENARIO_UNIT_KILL), "");
   unit->set_main_pid(0);
-  EXPECT_NE(judge(v1::SCENARIO_UNIT_KILL).find("no main process of jetty9.service on node-01"), std::string::npos);
+  EXPECT_NE(judge(v1::SCENARIO_UNIT_KILL).find("does not track a main process for jetty9.service on node-01"),
+            std::string::npos);
   EXPECT_EQ(judge(v1::SCENARIO_UNIT_STOP), "");
 }
 
@@ -369,7 +370,7 @@ std::vector<Refusal> Refusals() {
        },
        "failed action monitor of web on node-03", firm},
       {"no_vote_to_lose", [](ClusterView* v) { Dc(v)->mutable_quorum()->set_quorum(3); },
-       "would lose quorum with one vote less", firm},
+       "would lose quorum if it lost one vote", firm},
       {"not_cloned", [](ClusterView* v) { Dc(v)->mutable_instances(0)->clear_clone(); }, "is not cloned", firm},
       {"unmanaged", [](ClusterView* v) { Dc(v)->mutable_instances(0)->set_managed(false); }, "is unmanaged", firm},
       {"disabled", [](ClusterView* v) { Dc(v)->mutable_instances(0)->set_disabled(true); }, "is disabled", firm},

@@ -30,7 +30,7 @@ TEST_F(MixedVersionsTest, OnlyTheLastOlderNodeMustNotLeave) {
   operation_.spec.set_scenario(v1::SCENARIO_STANDBY);
   EXPECT_EQ(Refusal("node-01"), "");
   operation_.spec.set_scenario(v1::SCENARIO_NODE_CRASH);
-  EXPECT_THAT(Refusal("node-01"), HasSubstr("could not rejoin"));
+  EXPECT_THAT(Refusal("node-01"), HasSubstr("would be unable to rejoin"));
   EXPECT_EQ(Refusal("node-02"), "");
   cluster_ = *ParseCrmMon(ClusterFixture("crm_mon-mixed-versions.xml"));
   EXPECT_EQ(Refusal("node-01"), "");
@@ -42,7 +42,7 @@ TEST_F(MixedVersionsTest, APersonMayNameItAndAScheduleMayNot) {
   operation_.spec.add_nodes("node-01");
   EXPECT_EQ(Refusal("node-01"), "");
   operation_.spec.set_schedule("night");
-  EXPECT_THAT(Refusal("node-01"), HasSubstr("could not rejoin"));
+  EXPECT_THAT(Refusal("node-01"), HasSubstr("would be unable to rejoin"));
 }
 
 TEST_F(MixedVersionsTest, APatchNightFinishesTheUpgradeThatItHasBegun) {
@@ -51,7 +51,7 @@ TEST_F(MixedVersionsTest, APatchNightFinishesTheUpgradeThatItHasBegun) {
   change->set_name("pacemaker");
   change->set_before("3.0.0-1");
   change->set_after("3.0.0-2");
-  EXPECT_THAT(Refusal("node-01"), HasSubstr("could not rejoin"));
+  EXPECT_THAT(Refusal("node-01"), HasSubstr("would be unable to rejoin"));
   change->set_before("2.1.5-1+deb12u1");
   EXPECT_EQ(Refusal("node-01"), "");
 }

@@ -157,7 +157,7 @@ std::vector<Misfit> Misfits() {
       {"not_paused", {Began()}, Continued("bob"), "was not paused"},
       {"after_the_end", {Began(), ended}, Stopped(v1::StopRequested::CAUSE_BUDGET), "has ended"},
       {"planned_twice", {Began(), Planned({"node-01"})}, Planned({"node-01"}), "already planned"},
-      {"not_an_operations", {Began()}, host_event, "not an operation's record"},
+      {"not_an_operations", {Began()}, host_event, "does not belong to an operation"},
   };
 }
 

@@ -79,8 +79,8 @@ std::vector<HarmCase> Harms() {
        comes_back, ""},
       {"an_instance_may_stay_on_the_spare", kEvict, kStay, moves, stays, ""},
       {"not_where_its_return_is_required", kEvict, kRequire, moves, stays,
-       "the instance must return, but Pacemaker would leave web on node-02 and node-03 and node-04 when node-01 comes "
-       "back; "
+       "the instance must return to its original node, but Pacemaker would leave web on node-02 and node-03 and "
+       "node-04 when node-01 comes back; "
        "'--return stay' allows that"},
       {"one_that_serves_on_the_spare_is_not_stopped", kEvict, kStay, moves, moves_back,
        "Pacemaker would stop web on node-04 when node-01 comes back; "},
@@ -240,7 +240,7 @@ TEST_F(PredictedHarmTest, ANodeThatCannotBeEmptiedIsNotTakenOut) {
   *predicted.mutable_placements(0) = Transition({}, kAll).placements(0);
   for (const v1::DrillSpec& spec : {standby, EvictSpec()}) {
     EXPECT_THAT(PredictedHarm(spec, view_, predicted, false),
-                StartsWith("Pacemaker could not stop web on node-01, and address is unmanaged"));
+                StartsWith("Pacemaker would be unable to stop web on node-01, and address is unmanaged"));
   }
 }
 

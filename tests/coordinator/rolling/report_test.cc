@@ -75,7 +75,7 @@ TEST(Remarks, SayWhatARestartOfTheCoordinatorHasLeftUnchecked) {
 
   operation.resumes = 1;
   operation.resumed_at = Noon() + absl::Seconds(17);
-  EXPECT_TRUE(says("unknown what became of sessions"));
+  EXPECT_TRUE(says("unknown whether sessions created before"));
   EXPECT_TRUE(says("--budget-slower was not checked on node-01"));
 
   visit.report.mutable_baseline()->set_requests(60);
@@ -215,13 +215,13 @@ TEST(Remarks, OfANodeThatServedNobodyNameNoBalance) {
   Operation operation = OperationFrom(WholeVisit(), Noon());
   (*operation.visits.at(0).report.mutable_baseline()->mutable_by_node())["node-02"].set_answers(50);
   const auto remarks = [&operation] { return absl::StrJoin(Remarks(operation, HealthyView(), {}), "\n"); };
-  EXPECT_NE(remarks().find("as 'balance source' does"), std::string::npos) << remarks();
+  EXPECT_NE(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
   operation.visits.at(0).health = v1::NODE_HEALTH_SICK;
-  EXPECT_EQ(remarks().find("as 'balance source' does"), std::string::npos) << remarks();
+  EXPECT_EQ(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
   operation.visits.at(0).health = v1::NODE_HEALTH_UNSPECIFIED;
   operation.spec.mutable_rollout()->mutable_task()->set_name("os-update");
   operation.instance_nodes = {"node-03"};
-  EXPECT_EQ(remarks().find("as 'balance source' does"), std::string::npos) << remarks();
+  EXPECT_EQ(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
 }
 
 TEST(Remarks, TellWhatCameBackIntoTheCib) {
@@ -237,7 +237,7 @@ TEST(Remarks, TellWhatCameBackIntoTheCib) {
   const auto remarks = [](const std::vector<v1::JournalRecord>& records) {
     return absl::StrJoin(Remarks(OperationFrom(records, Noon()), HealthyView(), {}), "\n");
   };
-  const std::string text = "jettyfleet-d-1-node-01 was in the CIB again after it had been removed, and was removed again";
+  const std::string text = "jettyfleet-d-1-node-01 reappeared in the CIB and had to be removed a second time";
   std::vector<v1::JournalRecord> records = WholeVisit();
   for (v1::JournalRecord& record : removed("d-1/node-01/restore/7.1")) records.push_back(std::move(record));
   EXPECT_EQ(remarks(records).find(text), std::string::npos);

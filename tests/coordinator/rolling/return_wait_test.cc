@@ -31,7 +31,8 @@ const WaitCase kCases[] = {
        v->description.mutable_resources(0)->set_clone_max(2);
        Dc(v)->mutable_instances(0)->set_role("Stopped");
      },
-     "the cluster to start its instance (clone.max instances already run elsewhere: on node-02, node-03)"},
+     "the cluster to start its instance (the maximum number of instances (clone.max) is already running on node-02, "
+     "node-03)"},
     {"unit", v1::NODE_STEP_UNIT_ACTIVE,
      [](ClusterView* v) {
        Node(v).mutable_units(0)->set_active_state("activating");
@@ -45,16 +46,16 @@ const WaitCase kCases[] = {
        Node(v).mutable_ports(0)->set_bound(v1::ANSWER_NO);
        Node(v).mutable_ports(0)->set_bound_by_unit(v1::ANSWER_NO);
      },
-     "its ports to be bound by its unit (8080 is not bound)"},
+     "its systemd unit to listen on the expected ports (8080 is not bound)"},
     {"port_taken", v1::NODE_STEP_PORT_BOUND,
      [](ClusterView* v) { Node(v).mutable_ports(0)->set_bound_by_unit(v1::ANSWER_NO); },
-     "its ports to be bound by its unit (8080 is held by another process)"},
+     "its systemd unit to listen on the expected ports (8080 is held by another process)"},
     {"port_unknown", v1::NODE_STEP_PORT_BOUND,
      [](ClusterView* v) {
        Node(v).mutable_ports(0)->clear_bound();
        Node(v).mutable_ports(0)->clear_bound_by_unit();
      },
-     "its ports to be bound by its unit (8080 is unknown)"},
+     "its systemd unit to listen on the expected ports (8080 is unknown)"},
     {"http_status", v1::NODE_STEP_HTTP_READY, [](ClusterView* v) { Node(v).mutable_http(0)->set_status(503); },
      "the expected HTTP response (it answered 503)"},
     {"http_error", v1::NODE_STEP_HTTP_READY,
@@ -73,7 +74,7 @@ const WaitCase kCases[] = {
      },
      "its load balancers to report it up (lb-01 says DOWN, check L7STS)"},
     {"balancer_checks_seldom", v1::NODE_STEP_LB_READY, [](ClusterView* v) { Server(v, "node-01")->set_status("NOLB"); },
-     "its load balancers to report it up (lb-01 has not checked it again yet)"},
+     "its load balancers to report it up (lb-01 has not run a new health check yet)"},
     {"balancer_gone", v1::NODE_STEP_LB_READY,
      [](ClusterView* v) {
        for (auto& [name, lb] : v->load_balancers) lb.connected = false;
@@ -84,7 +85,7 @@ const WaitCase kCases[] = {
     {"node_gone", v1::NODE_STEP_HTTP_READY, [](ClusterView* v) { v->nodes["node-01"].connected = false; },
      "the expected HTTP response (not reported)"},
     {"no_resource", v1::NODE_STEP_HTTP_READY, [](ClusterView* v) { v->description.clear_resources(); },
-     "its resource to be in the description"},
+     "the resource to appear in the description"},
 };
 
 NodeVisit At(v1::NodeStep step) {

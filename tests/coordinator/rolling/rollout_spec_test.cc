@@ -128,7 +128,7 @@ INSTANTIATE_TEST_SUITE_P(
          },
          "at 500000 bytes per second, copying the archive's 2048 MiB takes an hour or more"},
         {"restart_and_archive", [](v1::DrillSpec* s) { s->mutable_rollout()->set_restart_only(true); },
-         "a restart changes no archive"},
+         "a restart does not deploy an archive"},
         {"canary_twice",
          [](v1::DrillSpec* s) {
            s->mutable_rollout()->add_canary_nodes("node-01");

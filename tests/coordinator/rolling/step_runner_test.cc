@@ -49,7 +49,7 @@ TEST(StepRunner, ReportsAStepThatRecordsAndClaimsToWait) {
     EXPECT_FALSE(context->RecordMilestone("node-01", v1::NODE_STEP_DRAIN).done());
     return StepResult::Waiting("nothing");
   });
-  EXPECT_THAT(decision.broken_invariants, ElementsAre(HasSubstr("contradicts its records")));
+  EXPECT_THAT(decision.broken_invariants, ElementsAre(HasSubstr("does not match the journal records")));
 }
 
 TEST(StepRunner, StopsAnOperationWhoseNodeIsInAStateThatItsProcedureLacks) {
@@ -57,7 +57,7 @@ TEST(StepRunner, StopsAnOperationWhoseNodeIsInAStateThatItsProcedureLacks) {
   records.front().mutable_operation_began()->mutable_spec()->set_scenario(v1::SCENARIO_UNIT_KILL);
   const Situation situation{HealthyView(Noon() + kNow), {}};
   const Decision decision = Decide(OperationFrom(records, Noon()), situation, situation, Noon() + kNow);
-  EXPECT_THAT(Show(decision), HasSubstr("NODE_STEP_DRAIN, which the procedure 'crash drill' does not have"));
+  EXPECT_THAT(Show(decision), HasSubstr("NODE_STEP_DRAIN, which is not a step of the procedure 'crash drill'"));
 }
 
 TEST(StepRunner, TracesWhatANodeWaitsFor) {

@@ -13,7 +13,7 @@ TEST(TrafficWordsTest, ALimitIsNoNodesFault) {
   (*traffic.mutable_failures_by_kind())["status_5xx"] = 3;
   EXPECT_EQ(NobodysFault(traffic), "");
   (*traffic.mutable_failures_by_kind())["rate_limited"] = 700;
-  EXPECT_THAT(NobodysFault(traffic), HasSubstr("700 were answered 429 (too many requests)"));
+  EXPECT_THAT(NobodysFault(traffic), HasSubstr("700 were answered with 429 (too many requests)"));
 }
 
 TEST(TrafficWordsTest, WhoAnsweredInsteadIsSaid) {

@@ -37,7 +37,7 @@ TEST(BaselineTest, NothingOfItMayBeMissing) {
        [](AuditWorld* w) { w->node("node-03")->fresh.units = Noon() - absl::Seconds(1); }},
       {"exit 102", [](AuditWorld* w) { w->node("node-03")->report.mutable_cib()->set_error("exit 102"); }},
       {"did not report a digest", [](AuditWorld* w) { w->node("node-03")->report.mutable_cib()->clear_configuration_digest(); }},
-      {"has not been checked for leftovers", [](AuditWorld* w) { w->leftovers.erase("node-03"); }},
+      {"has not been checked for leftover changes", [](AuditWorld* w) { w->leftovers.erase("node-03"); }},
       {"load balancer lb-01", [](AuditWorld* w) { w->balancer()->connected = false; }},
       {"load balancer lb-01", [](AuditWorld* w) { w->balancer()->fresh.lb_servers = Noon() - absl::Seconds(1); }},
   };

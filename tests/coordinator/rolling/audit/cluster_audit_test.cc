@@ -46,24 +46,24 @@ std::vector<AuditTestCase> Cases() {
   return {
       {"all_is_as_it_was", [](W) {}, ""},
       {"a_node_is_offline", [](W w) { NodeOf(w, 0)->set_online(false); },
-       "failed node-states node-01: it is offline\n"
-       "failed one-partition node-02: it does not see node node-01 online\n"},
+       "failed node-states node-01: the node is offline\n"
+       "failed one-partition node-02: this node does not see node node-01 online\n"},
       {"a_node_is_unclean", [](W w) { NodeOf(w, 0)->set_unclean(true); },
-       "failed node-states node-01: it is unclean\n"},
+       "failed node-states node-01: the node is unclean\n"},
       {"a_node_is_joining",
        [](W w) {
          NodeOf(w, 0)->set_online(false);
          NodeOf(w, 0)->set_pending(true);
        },
-       "unknown node-states node-01: it is still joining\n"},
+       "unknown node-states node-01: the node is still joining\n"},
       {"a_node_is_in_maintenance", [](W w) { NodeOf(w, 0)->set_maintenance(true); },
-       "failed node-states node-01: it is in maintenance\n"},
+       "failed node-states node-01: the node is in maintenance\n"},
       {"a_node_is_in_maintenance_no_more", [](W w) { w->baseline.mutable_nodes(0)->set_maintenance(true); },
-       "failed node-states node-01: it is no longer in maintenance\n"},
+       "failed node-states node-01: the node is no longer in maintenance\n"},
       {"a_node_is_shutting_down", [](W w) { NodeOf(w, 0)->set_shutdown(true); },
-       "failed node-states node-01: it is shutting down\n"},
+       "failed node-states node-01: the node is shutting down\n"},
       {"a_node_is_in_standby_after_a_failure", [](W w) { NodeOf(w, 0)->set_standby_onfail(true); },
-       "failed node-states node-01: Pacemaker has put it into standby after a failure\n"},
+       "failed node-states node-01: Pacemaker has put the node into standby after a failure\n"},
       {"a_node_is_in_our_standby",
        [](W w) {
          NodeOf(w, 0)->set_standby(true);
@@ -71,31 +71,31 @@ std::vector<AuditTestCase> Cases() {
          ours->set_id("jettyfleet-d-1-node-01");
          ours->set_node("node-01");
        },
-       "failed node-states node-01: it is still in jettyfleet's standby\n"
-       "failed cib-leftovers node-02: its CIB still holds jettyfleet-d-1-node-01\n"},
+       "failed node-states node-01: jettyfleet put the node into standby, and it is still in standby\n"
+       "failed cib-leftovers node-02: the node's CIB still holds jettyfleet-d-1-node-01\n"},
       {"a_node_is_in_an_operators_standby",
        [](W w) {
          NodeOf(w, 0)->set_standby(true);
          w->dc()->mutable_instances(0)->set_active(false);
          w->dc()->mutable_instances(0)->clear_nodes();
        },
-       "remark node-states node-01: it was put into standby outside jettyfleet during the operation; it is left "
-       "unchanged\n"
-       "remark instances node-01: no instance of web runs there, because a change made outside jettyfleet keeps it "
-       "off\n"},
+       "remark node-states node-01: the node was put into standby outside jettyfleet during the operation, and is left "
+       "in standby\n"
+       "remark instances node-01: no instance of web runs on this node, because a change made outside jettyfleet keeps "
+       "the resource off the node\n"},
       {"an_operator_has_ended_a_standby", [](W w) { w->baseline.mutable_nodes(0)->set_standby(true); },
-       "remark node-states node-01: its standby was ended outside jettyfleet during the operation\n"},
+       "remark node-states node-01: the node was taken out of standby outside jettyfleet during the operation\n"},
       {"a_node_is_not_in_the_cluster_any_more", [](W w) { w->dc()->mutable_nodes()->DeleteSubrange(0, 1); },
-       "failed node-states node-01: it is no longer a member of the cluster\n"
-       "failed one-partition node-02: it does not see node node-01 online\n"},
+       "failed node-states node-01: the node is no longer a member of the cluster\n"
+       "failed one-partition node-02: this node does not see node node-01 online\n"},
       {"a_node_has_joined", [](W w) { w->dc()->add_nodes()->set_name("node-04"); },
-       "remark node-states node-04: it joined the cluster during the operation\n"},
+       "remark node-states node-04: the node joined the cluster during the operation\n"},
       {"maintenance_mode", [](W w) { w->dc()->set_maintenance_mode(true); },
        "failed node-states the cluster is in maintenance mode\n"},
       {"the_dc_has_not_told", [](W w) { w->node("node-02")->fresh.cluster = Noon() - absl::Seconds(1); },
        "unknown node-states node-02: the DC has not reported the cluster's state yet\n"
-       "unknown one-partition node-02: it has not reported its view of the cluster yet\n"
-       "unknown one-dc node-02: it has not reported its view of the cluster yet\n"
+       "unknown one-partition node-02: the node has not reported its view of the cluster yet\n"
+       "unknown one-dc node-02: the node has not reported its view of the cluster yet\n"
        "unknown instances node-02: the DC has not reported the cluster's state yet\n"
        "unknown failed-actions node-02: the DC has not reported the cluster's state yet\n"
        "unknown cib-identical node-02: the DC has not reported the cluster's state yet\n"
@@ -103,23 +103,23 @@ std::vector<AuditTestCase> Cases() {
        "unknown constraints node-02: the DC has not reported the cluster's state yet\n"},
       {"a_node_without_quorum",
        [](W w) { w->node("node-01")->report.mutable_cluster()->mutable_quorum()->set_quorate(v1::ANSWER_NO); },
-       "failed one-partition node-01: it has no quorum\n"},
+       "failed one-partition node-01: the node has no quorum\n"},
       {"a_node_that_cannot_tell",
        [](W w) { w->node("node-01")->report.mutable_cluster()->mutable_quorum()->clear_quorate(); },
-       "unknown one-partition node-01: it cannot tell whether it has quorum: \n"},
+       "unknown one-partition node-01: the node cannot determine whether it has quorum: \n"},
       {"a_node_that_is_not_connected",
        [](W w) { w->node("node-01")->report.mutable_cluster()->set_connected(v1::ANSWER_NO); },
-       "failed one-partition node-01: it is not connected to the cluster\n"},
+       "failed one-partition node-01: the node is not connected to the cluster\n"},
       {"a_node_that_sees_another_offline",
        [](W w) { w->node("node-01")->report.mutable_cluster()->mutable_nodes(2)->set_online(false); },
-       "failed one-partition node-01: it does not see node node-03 online\n"},
+       "failed one-partition node-01: this node does not see node node-03 online\n"},
       {"an_agent_is_gone", [](W w) { w->node("node-01")->connected = false; },
-       "unknown one-partition node-01: its agent is not connected\n"
-       "unknown one-dc node-01: its agent is not connected\n"
-       "unknown processes node-01: its agent is not connected\n"
-       "unknown cib-identical node-01: its agent is not connected\n"
-       "unknown cib-leftovers node-01: its agent is not connected\n"
-       "unknown leases node-01: its agent is not connected\n"},
+       "unknown one-partition node-01: the agent is not connected\n"
+       "unknown one-dc node-01: the agent is not connected\n"
+       "unknown processes node-01: the agent is not connected\n"
+       "unknown cib-identical node-01: the agent is not connected\n"
+       "unknown cib-leftovers node-01: the agent is not connected\n"
+       "unknown leases node-01: the agent is not connected\n"},
       {"a_node_names_another_dc",
        [](W w) {
          w->node("node-01")->report.mutable_cluster()->set_dc("node-01");
@@ -128,42 +128,42 @@ std::vector<AuditTestCase> Cases() {
        "failed one-dc node-01: its DC node-01 has no quorum\n"
        "failed one-dc the nodes report different DCs: node-01, node-02\n"},
       {"a_node_names_no_dc", [](W w) { w->node("node-01")->report.mutable_cluster()->clear_dc(); },
-       "unknown one-dc node-01: it does not report a DC yet\n"},
+       "unknown one-dc node-01: the node does not report a DC yet\n"},
       {"a_dc_of_which_it_is_not_known",
        [](W w) { w->node("node-01")->report.mutable_cluster()->clear_dc_with_quorum(); },
-       "unknown one-dc node-01: it cannot tell whether DC node-02 has quorum\n"},
+       "unknown one-dc node-01: the node cannot determine whether DC node-02 has quorum\n"},
       {"two_dcs",
        [](W w) {
          NodeOf(w, 0)->set_is_dc(true);
          NodeOf(w, 1)->set_is_dc(true);
        },
-       "failed one-dc node-02: it sees 2 DCs\n"},
+       "failed one-dc node-02: the node sees 2 DCs\n"},
       {"an_instance_is_missing",
        [](W w) {
          w->dc()->mutable_instances(0)->set_active(false);
          w->dc()->mutable_instances(0)->set_role("Stopped");
          w->dc()->mutable_instances(0)->clear_nodes();
        },
-       "failed instances node-01: no instance of web runs there\n"},
+       "failed instances node-01: no instance of web runs on this node\n"},
       {"an_instance_is_starting", [](W w) { w->dc()->mutable_instances(0)->set_role("Starting"); },
        "unknown instances node-01: an instance of web is Starting\n"
-       "failed instances node-01: no instance of web runs there\n"},
+       "failed instances node-01: no instance of web runs on this node\n"},
       {"an_instance_is_failed", [](W w) { w->dc()->mutable_instances(0)->set_failed(true); },
-       "failed instances node-01: an instance of web is failed\n"
-       "failed instances node-01: no instance of web runs there\n"},
+       "failed instances node-01: an instance of web has failed\n"
+       "failed instances node-01: no instance of web runs on this node\n"},
       {"an_instance_too_many", [](W w) { AddInstance(w, "web:3", "web-clone", "node-04"); },
-       "failed instances node-04: an instance of web runs there, but did not before\n"},
+       "failed instances node-04: an instance of web runs on this node, but did not before the operation\n"},
       {"a_node_has_booted_meanwhile",
        [](W w) {
          *w->dc()->add_nodes() = w->dc()->nodes(0);
          w->dc()->mutable_nodes()->rbegin()->set_name("node-04");
          AddInstance(w, "web:3", "web-clone", "node-04");
        },
-       "remark node-states node-04: it joined the cluster during the operation\n"
-       "remark instances node-04: an instance of web runs there, but did not before, because the node joined the "
-       "cluster during the operation\n"},
+       "remark node-states node-04: the node joined the cluster during the operation\n"
+       "remark instances node-04: an instance of web runs on this node, but did not before the operation, because the "
+       "node joined the cluster during the operation\n"},
       {"twice_on_a_node", [](W w) { AddInstance(w, "web:3", "web-clone", "node-01"); },
-       "failed instances node-01: web runs there 2 times\n"},
+       "failed instances node-01: web has 2 instances on this node\n"},
       {"it_stays_on_a_spare_as_expected",
        [](W w) {
          w->dc()->mutable_instances(0)->set_nodes(0, "node-04");
@@ -171,27 +171,27 @@ std::vector<AuditTestCase> Cases() {
        },
        ""},
       {"it_stays_on_a_spare_unexpectedly", [](W w) { w->dc()->mutable_instances(0)->set_nodes(0, "node-04"); },
-       "failed instances node-01: no instance of web runs there\n"
-       "failed instances node-04: an instance of web runs there, but did not before\n"},
+       "failed instances node-01: no instance of web runs on this node\n"
+       "failed instances node-04: an instance of web runs on this node, but did not before the operation\n"},
       {"an_operator_bans_meanwhile",
        [](W w) {
          w->dc()->mutable_instances(0)->set_nodes(0, "node-04");
          OperatorBans(w);
        },
-       "remark instances node-01: no instance of web runs there, because a change made outside jettyfleet keeps it "
-       "off\n"
-       "remark instances node-04: an instance of web runs there, but did not before, because another node is kept out "
-       "by a change made outside jettyfleet\n"
+       "remark instances node-01: no instance of web runs on this node, because a change made outside jettyfleet keeps "
+       "the resource off the node\n"
+       "remark instances node-04: an instance of web runs on this node, but did not before the operation, because "
+       "another node is kept out of service by a change made outside jettyfleet\n"
        "remark constraints node-01: cli-ban-web-clone-on-node-01 was created outside jettyfleet during the operation; "
        "it is left unchanged\n"},
       {"another_resource_runs_nowhere", [](W w) { AddBefore(w, "switch", "node-01"); },
-       "failed instances node-01: switch ran there, but now runs on no node\n"},
+       "failed instances node-01: switch was running on this node, but is no longer running anywhere\n"},
       {"another_resource_has_moved",
        [](W w) {
          AddBefore(w, "switch", "node-01");
          AddInstance(w, "switch", "", "node-03");
        },
-       "remark instances node-01: switch has moved from there to node-03\n"},
+       "remark instances node-01: switch has moved from this node to node-03\n"},
       {"another_resource_is_stopping",
        [](W w) {
          AddBefore(w, "switch", "node-01");
@@ -203,7 +203,7 @@ std::vector<AuditTestCase> Cases() {
          AddBefore(w, "switch", "node-01");
          AddInstance(w, "switch", "", "node-01")->add_nodes("node-03");
        },
-       "failed instances node-01: switch runs there and on node-03\n"},
+       "failed instances node-01: switch runs both on this node and on node-03\n"},
       {"an_instance_was_started_anew", [](W w) { w->node("node-03")->report.mutable_units(0)->set_main_pid(4712); },
        "failed processes node-03: jetty9.service was restarted, although the operation did not touch it\n"},
       {"the_same_number_and_another_process",
@@ -232,12 +232,12 @@ std::vector<AuditTestCase> Cases() {
          w->node("node-03")->report.mutable_units(0)->set_active_state("inactive");
          NodeOf(w, 2)->set_standby(true);
        },
-       "remark node-states node-03: it was put into standby outside jettyfleet during the operation; it is left "
-       "unchanged\n"
+       "remark node-states node-03: the node was put into standby outside jettyfleet during the operation, and is left "
+       "in standby\n"
        "remark processes node-03: jetty9.service is inactive, although the operation did not touch it, because the "
-       "node is kept out by a change made outside jettyfleet\n"},
+       "node is kept out of service by a change made outside jettyfleet\n"},
       {"units_were_not_read", [](W w) { w->node("node-03")->fresh.units = Noon() - absl::Seconds(1); },
-       "unknown processes node-03: its units have not been read yet\n"},
+       "unknown processes node-03: the state of the node's systemd units has not been read yet\n"},
       {"a_unit_is_not_told", [](W w) { w->node("node-03")->report.clear_units(); },
        "unknown processes node-03: the state of jetty9.service was not reported\n"},
       {"a_new_failure", [](W w) { Fail(w->dc()->add_failures(), "12:01"); },

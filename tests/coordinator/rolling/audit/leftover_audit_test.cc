@@ -31,18 +31,18 @@ std::vector<AuditTestCase> Cases() {
          Cib(w, "node-01")->set_version("0.7.1");
          Cib(w, "node-02")->set_version("0.9.1");
        },
-       "failed cib-identical node-01: its CIB (0.7.1) differs from the DC's (0.9.1)\n"},
+       "failed cib-identical node-01: the node's CIB (0.7.1) differs from the DC's (0.9.1)\n"},
       {"a_cib_was_not_read", [](W w) { w->node("node-01")->fresh.cib = Noon() - absl::Seconds(1); },
-       "unknown cib-identical node-01: its CIB has not been read yet\n"
-       "unknown cib-leftovers node-01: its CIB has not been read yet\n"},
+       "unknown cib-identical node-01: the node's CIB has not been read yet\n"
+       "unknown cib-leftovers node-01: the node's CIB has not been read yet\n"},
       {"a_cib_cannot_be_read", [](W w) { Cib(w, "node-01")->set_error("cibadmin: exit 102"); },
        "unknown cib-identical node-01: cibadmin: exit 102\n"
        "unknown cib-leftovers node-01: cibadmin: exit 102\n"},
       {"a_cib_without_a_digest", [](W w) { Cib(w, "node-01")->clear_configuration_digest(); },
-       "unknown cib-identical node-01: its agent did not report a digest of the configuration; it may be older than "
-       "the coordinator\n"
-       "unknown cib-leftovers node-01: its agent did not report a digest of the configuration; it may be older than "
-       "the coordinator\n"},
+       "unknown cib-identical node-01: the node's agent did not report a digest of the configuration; the agent may be "
+       "older than the coordinator\n"
+       "unknown cib-leftovers node-01: the node's agent did not report a digest of the configuration; the agent may be "
+       "older than the coordinator\n"},
       {"the_configuration_has_changed",
        [](W w) {
          for (const char* node : {"node-01", "node-02", "node-03"}) Cib(w, node)->set_configuration_digest("ffff");
@@ -51,11 +51,11 @@ std::vector<AuditTestCase> Cases() {
       {"the_configuration_before_is_not_known", [](W w) { w->baseline.clear_configuration_digest(); },
        "unknown cib-unchanged no digest of the configuration is available to compare\n"},
       {"a_rule_is_left_in_one_cib", [](W w) { Cib(w, "node-03")->add_ours()->set_id("jettyfleet-d-1-node-01"); },
-       "failed cib-leftovers node-03: its CIB still holds jettyfleet-d-1-node-01\n"},
+       "failed cib-leftovers node-03: the node's CIB still holds jettyfleet-d-1-node-01\n"},
       {"the_lock_is_another_operations", [](W w) { Cib(w, "node-03")->mutable_ours(0)->set_operation_id("d-2"); },
-       "failed cib-leftovers node-03: its CIB still holds jettyfleet-lock\n"},
+       "failed cib-leftovers node-03: the node's CIB still holds jettyfleet-lock\n"},
       {"the_lock_is_another_coordinators", [](W w) { Cib(w, "node-03")->mutable_ours(0)->set_holder("uuid-2"); },
-       "failed cib-leftovers node-03: its CIB still holds jettyfleet-lock\n"},
+       "failed cib-leftovers node-03: the node's CIB still holds jettyfleet-lock\n"},
       {"an_operators_preference", [](W w) { Cib(w, "node-02")->add_locations()->set_id("cli-prefer-web"); },
        "remark constraints cli-prefer-web was created outside jettyfleet during the operation; it is left unchanged\n"},
       {"an_operators_ban_that_went", [](W w) { w->baseline.add_locations("cli-ban-web"); },
@@ -67,23 +67,23 @@ std::vector<AuditTestCase> Cases() {
        },
        ""},
       {"a_node_has_not_told", [](W w) { w->leftovers.erase("node-01"); },
-       "unknown packet-filter node-01: it has not reported its leftovers yet\n"
-       "unknown lease-timers node-01: it has not reported its leftovers yet\n"
-       "unknown standstill node-01: it has not reported its leftovers yet\n"
-       "unknown core-dumps node-01: it has not reported its leftovers yet\n"
-       "unknown disk-space node-01: it has not reported its leftovers yet\n"},
+       "unknown packet-filter node-01: the node has not yet reported whether any changes were left behind\n"
+       "unknown lease-timers node-01: the node has not yet reported whether any changes were left behind\n"
+       "unknown standstill node-01: the node has not yet reported whether any changes were left behind\n"
+       "unknown core-dumps node-01: the node has not yet reported whether any changes were left behind\n"
+       "unknown disk-space node-01: the node has not yet reported whether any changes were left behind\n"},
       {"a_table", [](W w) { Left(w, "node-01")->mutable_packet_filter_tables()->add_names("jettyfleet-d-1-fault"); },
-       "failed packet-filter node-01: its packet filter still has the table jettyfleet-d-1-fault\n"},
+       "failed packet-filter node-01: the node still has the nftables table jettyfleet-d-1-fault\n"},
       {"a_table_that_was_there",
        [](W w) {
          Left(w, "node-01")->mutable_packet_filter_tables()->add_names("jettyfleet-d-0-fault");
          LeftBefore(w, "node-01")->mutable_packet_filter_tables()->add_names("jettyfleet-d-0-fault");
        },
-       "remark packet-filter node-01: its packet filter still has the table jettyfleet-d-0-fault, as it had before\n"},
+       "remark packet-filter node-01: the node still has the nftables table jettyfleet-d-0-fault, as it had before\n"},
       {"tables_unknown", [](W w) { Left(w, "node-01")->mutable_packet_filter_tables()->set_error("nft: exit 1"); },
        "unknown packet-filter node-01: nft: exit 1\n"},
       {"more_tables_than_told", [](W w) { Left(w, "node-01")->mutable_packet_filter_tables()->set_cut_short(true); },
-       "unknown packet-filter node-01: it has more leftovers than can be reported\n"},
+       "unknown packet-filter node-01: the node has too many leftover changes to list\n"},
       {"a_timer",
        [](W w) { Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-1-node-01-9.timer"); },
        "failed lease-timers node-01: systemd still has jettyfleet-undo-d-1-node-01-9.timer\n"},
@@ -101,7 +101,7 @@ std::vector<AuditTestCase> Cases() {
       {"timers_unknown", [](W w) { Left(w, "node-01")->mutable_lease_units()->set_error("systemctl: exit 1"); },
        "unknown lease-timers node-01: systemctl: exit 1\n"},
       {"a_fault_lease", [](W w) { Hold(w->node("node-01")->report.add_leases(), "unit-freeze", "d-1"); },
-       "failed leases node-01: it still holds lease jettyfleet-d-1-node-01 (unit-freeze)\n"},
+       "failed leases node-01: the node still holds lease jettyfleet-d-1-node-01 (unit-freeze)\n"},
       {"leases_that_are_no_faults_or_not_ours",
        [](W w) {
          Hold(w->node("node-01")->report.add_leases(), "evict", "d-1");
@@ -143,7 +143,7 @@ std::vector<AuditTestCase> Cases() {
          Left(w, "node-03")->clear_core_dumps();
        },
        "unknown core-dumps node-01: cannot list it\n"
-       "unknown core-dumps node-03: core dumps were not reported\n"},
+       "unknown core-dumps node-03: the node did not report whether it has core dumps\n"},
       {"a_file_of_a_full_disk",
        [](W w) { Left(w, "node-01")->mutable_filling_files()->add_names("/srv/jettyfleet-d-1-node-01-fault.fill"); },
        "failed disk-space node-01: the file /srv/jettyfleet-d-1-node-01-fault.fill, created by a drill, still takes up "
@@ -178,14 +178,15 @@ std::vector<AuditTestCase> Cases() {
          Left(w, "node-03")->clear_disks();
        },
        "unknown disk-space node-01: cannot see it\n"
-       "unknown disk-space node-02: the file system at /var has no size\n"
-       "unknown disk-space node-03: the free space of its disks was not reported\n"},
+       "unknown disk-space node-02: the file system at /var reports a size of 0\n"
+       "unknown disk-space node-03: the node did not report its free disk space\n"},
       {"a_drained_server_of_ours",
        [](W w) {
          Server(&w->view, "node-01")->set_admin_state(v1::LbServerFact::ADMIN_STATE_DRAIN);
          Hold(w->balancer()->report.add_leases(), "lb-server", "d-1");
        },
-       "failed load-balancers lb-01: it still keeps app/node-01 out of service, by lease jettyfleet-d-1-node-01\n"},
+       "failed load-balancers lb-01: the load balancer still keeps app/node-01 out of service under lease "
+       "jettyfleet-d-1-node-01\n"},
       {"an_operators_drained_server",
        [](W w) {
          Server(&w->view, "node-01")->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
@@ -196,9 +197,9 @@ std::vector<AuditTestCase> Cases() {
       {"a_server_is_not_reported", [](W w) { w->balancer()->report.mutable_lb_servers()->DeleteSubrange(0, 1); },
        "unknown load-balancers lb-01: the state of server app/node-01 was not reported\n"},
       {"a_balancer_is_gone", [](W w) { w->balancer()->connected = false; },
-       "unknown load-balancers lb-01: its agent is not connected\n"},
+       "unknown load-balancers lb-01: the agent is not connected\n"},
       {"a_balancer_has_not_told", [](W w) { w->balancer()->fresh.lb_servers = Noon() - absl::Seconds(1); },
-       "unknown load-balancers lb-01: it has not reported its servers' states yet\n"},
+       "unknown load-balancers lb-01: the load balancer has not reported the state of its servers yet\n"},
   };
 }
 

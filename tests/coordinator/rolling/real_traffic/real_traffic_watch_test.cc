@@ -45,7 +45,7 @@ TEST(RealTrafficWatch, AMissingPageEndsTheRolloutAtTheFirstNode) {
       ModelSite site({.seed = seed, .affinity = affinity, .bake_seconds = 3, .respond = LacksOnePageInTen});
       site.RollOut();
       EXPECT_EQ(site.operation.visits.size(), 1) << "seed " << seed;
-      EXPECT_THAT(site.Problem(), AllOf(HasSubstr("node-01 answered"), HasSubstr("4xx, against 0 of")));
+      EXPECT_THAT(site.Problem(), AllOf(HasSubstr("node-01 answered"), HasSubstr("4xx, compared with 0 of")));
       within_ten += site.failed <= 10;
     }
     EXPECT_GE(within_ten, kSeeds - 1) << static_cast<int>(affinity);
@@ -165,7 +165,7 @@ TEST(RealTrafficWatch, WithoutAnOldNodeThePastIsTheReference) {
   ModelSite site({.nodes = 2, .session_requests = 100'000, .respond = LacksOnePageInTen});
   site.RollOut();
   EXPECT_THAT(site.Problem(),
-              testing::ContainsRegex("node-01 answered .* with 4xx, against 0 of [0-9]+ on all nodes before"));
+              testing::ContainsRegex("node-01 answered .* with 4xx, compared with 0 of [0-9]+ on all nodes before"));
 }
 
 TEST(RealTrafficWatch, ASlowReleaseIsFoundUnlessTheBudgetIsOff) {
@@ -237,7 +237,7 @@ TEST(RealTrafficWatch, ModeTcpHasNoStatuses) {
   site.UpdateNextNode();
   EXPECT_EQ(site.Bake(), 3);
   EXPECT_EQ(site.traffic.real_traffic.at(0).verdict(), Report::VERDICT_NOT_JUDGED);
-  EXPECT_THAT(site.traffic.real_traffic.at(0).reason(), HasSubstr("no load balancer has counted responses"));
+  EXPECT_THAT(site.traffic.real_traffic.at(0).reason(), HasSubstr("no load balancer reported response counts"));
 }
 
 TEST(RealTrafficWatch, ARestartIsReportedAndTheComparisonGoesOn) {
