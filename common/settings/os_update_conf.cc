@@ -110,15 +110,16 @@ class AssignmentReader {
 }  // namespace
 
 void CheckOsUpdateConf(absl::string_view bytes, FileDiagnostics* diagnostics) {
-  const std::vector<absl::string_view> lines =
-      absl::StrSplit(absl::StripSuffix(absl::StripPrefix(bytes, "\xef\xbb\xbf"), "\n"), '\n');
+  const std::string text =
+      absl::StrReplaceAll(absl::StripPrefix(bytes, "\xef\xbb\xbf"), {{"\r\n", "\n"}, {"\r", "\n"}});
+  const std::vector<absl::string_view> lines = absl::StrSplit(absl::StripSuffix(text, "\n"), '\n');
   AssignmentReader reader;
   for (std::size_t next = 0; next < lines.size();) {
     const int number = static_cast<int>(next) + 1;
-    std::string line(absl::StripSuffix(lines[next++], "\r"));
+    std::string line(lines[next++]);
     while (next < lines.size() && absl::EndsWith(line, "\\") && !absl::StrContains(lines[next - 1], '#')) {
       line.pop_back();
-      absl::StrAppend(&line, absl::StripSuffix(lines[next++], "\r"));
+      absl::StrAppend(&line, lines[next++]);
     }
     if (const std::string error = reader.ReadLine(line); !error.empty()) return diagnostics->Error(number, error);
   }

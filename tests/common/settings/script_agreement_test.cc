@@ -65,6 +65,14 @@ TEST(ScriptAgreement, OsUpdateReportsTheSameErrors) {
   }
 }
 
+TEST(ScriptAgreement, ACommentEndsAtACarriageReturn) {
+  const TemporaryDirectory directory;
+  const std::string path = directory / "os-update.conf";
+  std::ofstream(path) << "# Security updates only\rSECURITY_ONLY=yes\r";
+  EXPECT_EQ(RunPart("deploy/tasks/os-update", "1,/^# --- apt/", "read_settings; echo $SECURITY_ONLY", path).out,
+            "yes\n");
+}
+
 TEST(ScriptAgreement, StandbyFindsTheCoordinatorsPort) {
   const TemporaryDirectory directory;
   const std::string path = directory / "coordinator.conf";
