@@ -140,7 +140,7 @@ TEST_F(LinkedReleaseTest, AFailedOrInterruptedUnpackingLeavesNothing) {
   mkdir(work.c_str(), 0700);
   fs::create_directories(work + "/release/half");
   const std::string bad = Pack("a.tar", {{"version", "2"}, {.path = "out", .symlink = "/etc"}});
-  EXPECT_THAT(Stage(bad), HasSubstr("not inside the tree"));
+  EXPECT_THAT(Stage(bad), HasSubstr("does not resolve to a path inside the archive"));
   EXPECT_THAT(InOpt(), UnorderedElementsAre("app", "app-1"));
   EXPECT_THAT(Switch(Sha256Of(bad)), HasSubstr("has not been fetched"));
 }

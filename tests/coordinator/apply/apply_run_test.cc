@@ -602,7 +602,7 @@ TEST(ApplyRunTest, ASurpriseStopsIt) {
   };
   const absl::Status status = cluster.Run();
   EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
-  EXPECT_THAT(Message(status), HasSubstr("Pacemaker was expected to run web on node-01, node-02, node-03, but it runs "
+  EXPECT_THAT(Message(status), HasSubstr("Pacemaker was expected to run web on node-01, node-02, node-03, but the resource runs "
                                          "on node-01, node-02; the apply stopped here"));
   EXPECT_THAT(cluster.ProgressInWords(), Contains(StartsWith("FAILED clone web")));
   EXPECT_FALSE(cluster.locked());
@@ -893,7 +893,7 @@ INSTANTIATE_TEST_SUITE_P(
                  absl::StatusCode::kFailedPrecondition, "the CIB cannot be read on node-02: cibadmin: timed out"},
         GateCase{"ANodeThatIsNone", [](ScriptedCluster* cluster) { cluster->description().add_nodes("node-04"); },
                  absl::StatusCode::kFailedPrecondition,
-                 "the description names node-04, the cluster has node-01, node-02, node-03"}),
+                 "the description names node-04, but the cluster's nodes are node-01, node-02, node-03"}),
     [](const auto& info) { return info.param.name; });
 
 TEST(ApplyRunTest, AnAbortedOneEndsBeforeItsNextStep) {

@@ -53,7 +53,7 @@ TEST(PageViews, TheClustersPageSaysHowToReturnANodeThatIsKeptOut) {
   cluster.add_quarantined()->set_node("node-02");
   cluster.mutable_quarantined(0)->set_problem("GET / returned 500");
   EXPECT_THAT(ClusterPage(cluster, {}, absl::UnixEpoch()).content,
-              HasSubstr("GET / returned 500; &#39;jettyfleet node back node-02&#39; tests it again"));
+              HasSubstr("GET / returned 500; &#39;jettyfleet node back node-02&#39; repeats the test"));
 }
 
 TEST(PageViews, WhatTheCoordinatorCannotUseIsSaidOnce) {

@@ -123,7 +123,7 @@ TEST_F(RouteRunTest, TheLeaseEndsWhenPromisedHoweverLongTheDrainTakes) {
 TEST_F(RouteRunTest, ABalancerThatLeavesAfterItsLastAnswerIsNotWaitedForEver) {
   during_ = [this] { view_.load_balancers.at("lb-02").connected = acts_.size() < 4; };
   EXPECT_THAT(std::string(Drain().message()),
-              HasSubstr("node-01 is in maint, but its load balancers have not reported since"));
+              HasSubstr("node-01 is in maint, but not all of the node's load balancers have reported since"));
 }
 
 TEST_F(RouteRunTest, AnotherNodeWouldLeaveTooFew) {
@@ -358,7 +358,7 @@ TEST_F(RouteRunTest, ApplySaysWhatItLeavesAlone) {
   ServerOn(&view_, "lb-02", "node-02").set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
   const absl::Status ended = Apply();
   EXPECT_EQ(ended.code(), absl::StatusCode::kInternal);
-  EXPECT_THAT(std::string(ended.message()), HasSubstr("1 server is not as described"));
+  EXPECT_THAT(std::string(ended.message()), HasSubstr("1 server is not in line with the description"));
   EXPECT_THAT(said_, ElementsAre("lb-02 app/node-02 STATE_FAILED"));
 }
 

@@ -17,7 +17,7 @@ SOCKET = f"jettyfleet-check@{PORT}.socket"
 # Neither response times nor the time that a JVM takes to start are tested here.
 LENIENT = ("--bake", "1s", "--budget-slower", "0", "--step-deadline", "3m", "--lease", "10m")
 CURL_CANNOT_CONNECT = 7
-NOBODY_CHECKS = "no load balancer has asked it"
+NOBODY_CHECKS = "no load balancer has checked it"
 CADDY = """{{
     auto_https off
     admin off

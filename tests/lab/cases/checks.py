@@ -343,11 +343,11 @@ def test_checks_of_paths(lab):
         lab.must(node, "sh", "-c", f"install -d -o jetty {place}")
     try:
         describe()
-        _fires(lab, {"paths.proven": f"{place}: contains the marker of"},
+        _fires(lab, {"paths.proven": f"{place}: contains a marker file created by"},
                _both(*(_sh(lab, node, f"install -d -o jetty {shared} && mount --bind {shared} {place}")
                        for node in (NODE, OTHER))),
                _both(*(_sh(lab, node, f"umount {place}") for node in (NODE, OTHER))), [NODE, OTHER])
-        _fires(lab, {"paths.shared": "contains the markers of 0 of the 2"},
+        _fires(lab, {"paths.shared": "contains marker files from 0 of the 2"},
                _describe(lab, ("volatile: [/var/log/jetty9]", f"volatile: [/var/log/jetty9], shared: [{place}]")), describe)
     finally:
         _described(lab)()
@@ -392,7 +392,7 @@ def test_checks_of_identity(lab):
         return _describe(lab, (word, f"    parallel_safe: {{by: lab test, date: {date}, evidence: its counter counts}}\n{word}"))
     today = lab.must("ops-01", "date", "-u", "+%F").strip()
     try:
-        _fires(lab, {"identity.parallel-safe": "archives are newer"}, attest("2020-01-01"), attest(today))
+        _fires(lab, {"identity.parallel-safe": "archives have changed since"}, attest("2020-01-01"), attest(today))
     finally:
         _described(lab)()
 
@@ -455,7 +455,7 @@ def test_checks_of_routing(lab):
     def ask(command):
         return _sh(lab, balancer, f"echo '{command}' | socat - /run/haproxy/admin.sock")
     lab.harms(harm.errors(1))  # the stranger's port is closed
-    _fires(lab, {"sessions.affinity": "lost", "routing.servers": "belongs to no node in the description",
+    _fires(lab, {"sessions.affinity": "lost", "routing.servers": "is not assigned to any node in the description",
                  "routing.own-checks": "L4OK"},
            haproxy("sed -i -e '/cookie JFSRV/d' -e '/option httpchk/d' "
                    f"-e '$ a \\    server stranger {addresses[OTHER]}:9 cookie stranger'"), back)

@@ -65,4 +65,4 @@ def test_full_a_virtual_ip_leaves_its_node_first(lab):
         check(seen.code == 0 and f"{address}) is on {holder}" in seen.out, str(seen))
         lab.harms(harm.STOP)  # the tests' clients come by lb-01, which this description leaves out
         drill = lab.jettyfleet("drill", "start", "--scenario", "standby", "--node", holder, "--why", "lab test")
-        check(drill.code == 0 and "where clients connect, had left" in drill.out, str(drill))
+        check(drill.code == 0 and "the address that clients connect to, moved off" in drill.out, str(drill))

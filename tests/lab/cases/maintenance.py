@@ -168,7 +168,7 @@ def test_full_a_task_that_hangs_is_told_of_and_not_killed(lab):
         node = lab.wait_for_step(night, "LEAVE")
         try:
             lab.wait_until("its limit to be named",
-                           lambda: "longer than its limit" in lab.jettyfleet("rollout", "show", night).out, 150)
+                           lambda: "has exceeded its time limit" in lab.jettyfleet("rollout", "show", night).out, 150)
             state = lab.must(node, "systemctl", "is-active", "jettyfleet-task").strip()
             check(state == "active", f"the task was killed: {state}")
             others = [other for other in lab.nodes if other != node]

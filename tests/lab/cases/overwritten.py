@@ -100,14 +100,14 @@ def _comes_back(lab):
         old.wrote()
         report = lab.wait_for_end(drill, 120)
     told = [report.get("reason", ""), *report.get("remarks", [])]
-    check(any("in the CIB again" in text or "CIB still holds" in text for text in told), str(report))
+    check(any("reappeared in the CIB" in text or "CIB still holds" in text for text in told), str(report))
     print(f"    {report['state']}: {next(text for text in told if 'CIB' in text)}", flush=True)
     lab.assert_whole()
 
 
 def test_full_what_was_read_before_the_lock_or_a_rule_is_written_back_after_it(lab):
     _backs_out(lab, LOCK, "gone", "lock is gone", "lock is not in the CIB", "operation's lock")
-    _backs_out(lab, RULE, "gone", "is gone from the CIB", "the CIB does not hold")
+    _backs_out(lab, RULE, "gone", "is gone from the CIB", "the CIB does not contain")
     _comes_back(lab)
 
 

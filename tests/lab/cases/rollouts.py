@@ -199,7 +199,7 @@ def test_where_nodes_share_jettys_work_folder_no_release_begins(lab):
         planned = lab.jettyfleet("rollout", "plan", "--archive", archive)
         refused = lab.jettyfleet("rollout", "start", "--archive", archive, "--why", "lab test", timeout=200)
         for said in (planned, refused):
-            check(said.code == 4 and f"{work} is one directory for" in said.out + said.err, str(said))
+            check(said.code == 4 and f"{work} is shared by" in said.out + said.err, str(said))
         check(digests(lab) == before, "something was changed")
     finally:
         for node in sharing:
@@ -269,7 +269,7 @@ def test_full_a_node_that_was_off_serves_only_once_it_has_caught_up(lab):
         # Of three nodes, with one off and one out, one is left.
         _, report = _roll_out(lab, archive, "--min-serving", "1")
         nobody_felt_it(lab, report)
-        check(any(node in remark and "held back" in remark for remark in report["remarks"]), str(report["remarks"]))
+        check(any(node in remark and "cannot start one until" in remark for remark in report["remarks"]), str(report["remarks"]))
         nodes, allowed = _releases(lab)
         check(allowed == [new] and nodes[node] == [], f"{allowed} may serve; {nodes}")
         # With nobody there who could catch it up, the cluster alone holds it back.

@@ -253,7 +253,7 @@ def test_full_a_check_of_before_brings_no_node_back(lab):
                     check(NODE not in _answered_by(lab, balancer), f"{balancer} sends clients there without a check")
                 time.sleep(1)
             out, err = restore.communicate()
-            check(restore.returncode != 0 and "check has not passed since" in err,
+            check(restore.returncode != 0 and "has not passed the load balancer's health check since" in err,
                   f"exit {restore.returncode}: {out}{err}")
         finally:
             _check_port(lab, 8080)

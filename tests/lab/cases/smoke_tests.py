@@ -76,7 +76,7 @@ def test_full_a_node_stays_in_quarantine_until_a_fix_is_rolled_out(lab):
         back = lab.jettyfleet("node", "back", node)
         check(back.code == 1 and "returned 403" in back.err, str(back))
         _, report = _roll_out(lab, _release(lab, wars.refuses_uploads), state=FAILED)
-        check(any("no rollback follows" in remark for remark in report["remarks"]), str(report))
+        check(any("the changed nodes are not rolled back" in remark for remark in report["remarks"]), str(report))
         _, report = _roll_out(lab, _release(lab, wars.counter), state=PASSED)
         check(report["nodes"][0]["node"] == node and not _quarantined(lab), str(report))
         visitors.check_that_nobody_felt_it()
