@@ -135,7 +135,8 @@ struct Stores {
     if (auto noted = RecordStart(settings.host, kVersion, SystemClock().WallNow(), journal->note_store()); noted.ok()) {
       hosts = *std::move(noted);
     } else {
-      LogWarning(absl::StrCat("status cannot show which host runs the coordinator: ", noted.status().message()));
+      LogWarning(
+          absl::StrCat("'jettyfleet status' cannot show which host runs the coordinator: ", noted.status().message()));
     }
     auto store = ContentStore::Open(settings.state + "/archives");
     if (!store.ok()) return store.status();
@@ -406,8 +407,9 @@ class Parts final : public Coordinator {
     if (renewal_.has_value()) look("new certificate was not loaded: ", renewal_->problem());
     if (renewal_.has_value() && !deny_list_.Check(renewal_->material().info.serial).ok()) {
       troubles.push_back(
-          "own certificate is on the deny list, but agents and clients still accept it; if its key is lost, "
-          "follow \"Replace the authority\" in the manual (access.md), else take it off the list");
+          "own certificate is on the deny list, but agents and clients do not check that list and still trust the "
+          "certificate. If the private key is compromised, follow \"Replace the authority\" in the manual (access.md). "
+          "Otherwise, remove the certificate from the deny list");
     }
     if (page_port_ != nullptr) look("page: ", page_port_->problem(clock_.WallNow()));
     if (const std::string refusing = listener_->Problem(); !refusing.empty()) troubles.push_back(refusing);

@@ -53,9 +53,10 @@ bool IsRunByPacemaker(const std::string& unit, const std::string& units) {
 
 std::string WaitingUpgradeTrouble(absl::string_view replaced) {
   if (replaced.empty()) return "";
-  return absl::StrCat("newer version of ", replaced,
-                      " is installed but not running yet, because Pacemaker runs the coordinator; to use it, install "
-                      "it on the other host too and move the coordinator there: pcs resource move RESOURCE");
+  return absl::StrCat(
+      "newer version of ", replaced,
+      " is installed but not running yet, because Pacemaker runs the coordinator; to switch to the new version, "
+      "install it on the other host too and move the coordinator to that host: pcs resource move RESOURCE");
 }
 
 }  // namespace jettyfleet

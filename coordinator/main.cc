@@ -95,14 +95,16 @@ int main(int argc, char** argv) {
   app.add_option("--access", settings.access,
                  "File that says who may do what, on which clusters (default: only certificate roles apply)");
   app.add_option("--state", settings.state, "Directory of the journal and the archives");
-  app.add_option("--host", settings.host, "Name of this host, to recognise it if it is a cluster node");
+  app.add_option("--host", settings.host,
+                 "Name of this host; used to detect whether the coordinator runs on a cluster node");
   app.add_option("--keep-days", settings.retention.keep_days, "Days to keep finished operations")
       ->transform(DurationAsDays)
       ->check(CLI::Range(1, kLongestKeepDays));
   app.add_option("--keep-operations", settings.retention.keep_operations, "Maximum number of operations to keep")
       ->check(CLI::Range(1, kMostKeptOperations));
-  app.add_option("--metrics", settings.metrics,
-                 "ADDRESS:PORT for Prometheus, which needs a viewer's certificate unless the address is loopback");
+  app.add_option(
+      "--metrics", settings.metrics,
+      "ADDRESS:PORT of the metrics endpoint; Prometheus needs a viewer certificate unless this is a loopback address");
   app.add_option("--page", settings.page.listen, "ADDRESS:PORT of the web interface");
   app.add_option("--page-site", settings.page.site,
                  "Address at which browsers reach the web interface, such as https://fleet.example:7413");
@@ -113,9 +115,9 @@ int main(int argc, char** argv) {
   app.add_option("--drills-at-once", settings.drills_at_once,
                  "Maximum number of clusters running scheduled drills at the same time")
       ->check(CLI::Range(1, kMaxDrillsAtOnce));
-  app.add_option(
-      "--takeover-drill", settings.takeover_drill,
-      "When to move the coordinator to its other host as a drill, such as 'Sun *-*-1..7 03:00' (default: never)");
+  app.add_option("--takeover-drill", settings.takeover_drill,
+                 "Schedule for the drill that moves the coordinator to its standby host, such as 'Sun *-*-1..7 03:00' "
+                 "(default: never)");
   app.add_flag("--insecure", settings.insecure, "No TLS for clients; loopback only, and agents cannot connect");
   app.add_flag("--debug", debug, "Log debug messages");
   std::string backup;
@@ -124,7 +126,7 @@ int main(int argc, char** argv) {
   restore->add_option("file", backup, "File made by 'jettyfleet backup'")->required();
   // Of our own unit only.
   const CLI::App* const is_set_up =
-      app.add_subcommand("is-set-up", "exit with 0 where there is a certificate to start with")
+      app.add_subcommand("is-set-up", "Exit with 0 if the certificate that the coordinator needs to start exists")
           ->fallthrough()
           ->group("");
   std::string user;

@@ -128,8 +128,9 @@ void CheckNames(const v1::AccessRules& rules, YamlFile* file) {
     if (absl::c_any_of(rules.rules(), [&group](const v1::AccessRule& rule) { return Has(rule.who(), group.name()); })) {
       continue;
     }
-    file->FailAtPath(path + ".name", absl::StrCat("group ", QuoteInput(group.name()),
-                                                  " is used by no rule; name it under 'who' of a rule, or remove it"));
+    file->FailAtPath(path + ".name",
+                     absl::StrCat("group ", QuoteInput(group.name()),
+                                  " is not used by any rule; add the group to a rule's 'who' list, or remove it"));
   }
 }
 

@@ -70,7 +70,7 @@ absl::Status ArchiveTable::Replace(v1::ArchiveIndex index) {
   if (text.size() > kLimitBytes) {
     return absl::ResourceExhaustedError(
         absl::StrCat(path_, " would be larger than ", kLimitBytes,
-                     " bytes, the limit; remove old versions with 'jettyfleet archive remove'"));
+                     " bytes (the limit); remove old versions with 'jettyfleet archive remove'"));
   }
   if (absl::Status replaced = ReplaceFile(path_, text); !replaced.ok()) return replaced;
   index_ = std::move(index);

@@ -155,7 +155,7 @@ absl::Status ContentStore::CheckRoom(uint64_t size, uint64_t present) const {
   if (stored + more > limits_.most_bytes) {
     return absl::ResourceExhaustedError(absl::StrCat(
         "the coordinator stores ", Mebibytes(stored), " of archives; the limit is ", Mebibytes(limits_.most_bytes),
-        ", and this one needs ", Mebibytes(more), "; remove old versions with 'jettyfleet archive remove'"));
+        ", and the new archive needs ", Mebibytes(more), "; remove old versions with 'jettyfleet archive remove'"));
   }
   return CheckFree(more);
 }
@@ -167,7 +167,7 @@ absl::Status ContentStore::CheckFree(uint64_t more) const {
   return absl::ResourceExhaustedError(
       absl::StrCat("the coordinator's disk has ", Mebibytes(*free), " free at ", directory_, ", of which ",
                    Mebibytes(limits_.keep_free_bytes),
-                   " must stay free; free space, or remove old versions with 'jettyfleet archive remove'"));
+                   " must stay free; free up disk space, or remove old versions with 'jettyfleet archive remove'"));
 }
 
 absl::StatusOr<std::unique_ptr<PartFile>> ContentStore::OpenPart(const std::string& sha256) const {

@@ -55,7 +55,7 @@ absl::Status CannotTell(const std::string& unit, int error) {
 }
 
 constexpr char kWho[] = "jettyfleet restore-backup";
-constexpr char kWhy[] = "the journal was restored from a backup that was made while this ran";
+constexpr char kWhy[] = "the journal was restored from a backup that was made while this operation was running";
 
 // Where the new journal is prepared: a state directory of its own, on the same file system.
 class Staging {
@@ -128,7 +128,7 @@ absl::StatusOr<std::vector<v1::JournalRecord>> EndsOfWhatRan(const Journal& jour
 absl::Status RaiseEpoch(SqliteJournal& journal, uint64_t replaced) {
   const absl::StatusOr<int64_t> own = journal.database().QueryInt("SELECT epoch FROM identity");
   if (!own.ok()) return own.status();
-  if (*own <= 0) return absl::DataLossError("the backup has no identity or no epoch; use another backup");
+  if (*own <= 0) return absl::DataLossError("the backup lacks the coordinator's identity or epoch; use another backup");
   return journal.fleet_store().RaiseEpoch(replaced).status();
 }
 
@@ -151,8 +151,9 @@ absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, cons
 absl::Status GiveToOwner(const std::string& file, const std::string& state_directory) {
   struct stat about;
   if (stat(state_directory.c_str(), &about) != 0 || chown(file.c_str(), about.st_uid, about.st_gid) != 0) {
-    return absl::PermissionDeniedError(absl::StrCat(
-        state_directory, ": the owner of a file in it cannot be set: ", std::strerror(errno), ": run this as root"));
+    return absl::PermissionDeniedError(
+        absl::StrCat(state_directory, ": cannot set the owner of a file in this directory: ", std::strerror(errno),
+                     ": run this as root"));
   }
   return absl::OkStatus();
 }

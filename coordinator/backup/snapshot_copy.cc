@@ -32,7 +32,7 @@ absl::Status CheckRoom(const SqliteDatabase& source, const std::string& path) {
   const int64_t free = static_cast<int64_t>(about.f_bavail) * static_cast<int64_t>(about.f_frsize);
   if (free >= needed) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("backup ", path, ": a copy of the journal needs ", needed >> 20,
-                                                   " MiB, and ", free >> 20, " MiB are free; free space"));
+                                                   " MiB, and ", free >> 20, " MiB are available; free up disk space"));
 }
 
 absl::Status SystemError(const std::string& path, const char* what) {

@@ -80,7 +80,7 @@ void NameOldAgentInReadyForNext(const v1::ClusterDescription& description, const
     if (!resource.ready_for_next().has_request()) continue;
     for (v1::HttpFact& fact : *facts) {
       if (fact.resource() != resource.name() || fact.healthy() == v1::ANSWER_UNSPECIFIED) continue;
-      if (!fact.sent_described_request()) MarkAgentAsTooOld(node, "the request keys of ready_for_next", &fact);
+      if (!fact.sent_described_request()) MarkAgentAsTooOld(node, "the HTTP request settings in ready_for_next", &fact);
     }
   }
 }

@@ -82,9 +82,10 @@ Serving LeadsTo(const ClusterView& view, const std::string& balancer, const v1::
   }
   if (!TellsAddresses(view, node)) return {v1::ANSWER_YES, ""};
   return {v1::ANSWER_UNSPECIFIED,
-          absl::StrCat("leads to ", address, ", which is not one of ", node,
-                       "'s own addresses; if it is forwarded to that node, add to the description: addresses: {", node,
-                       ": ", address, "}")};
+          absl::StrCat(
+              "leads to ", address, ", which is not one of ", node,
+              "'s own addresses; if this address is forwarded to the node, add this to the description: addresses: {",
+              node, ": ", address, "}")};
 }
 
 bool LeadsElsewhere(const ClusterView& view, const std::string& balancer, const v1::LbServerFact& server) {

@@ -49,10 +49,11 @@ absl::Status CheckOwnsServers(const Registry& registry, const v1::ClusterDescrip
     for (const auto& [key, node] : SharedServers(view.description, view)) {
       if (!wanted.contains(key) || (LeadsToOwnNode(own->second, key) && !LeadsToOwnNode(view, key))) continue;
       const auto& [host, backend, server] = key;
-      return absl::FailedPreconditionError(absl::StrCat(
-          "load balancer ", host, ": server ", backend, "/", server, " is in the description of ",
-          registry.hides_names() ? "another cluster" : absl::StrCat("cluster ", cluster),
-          "; name this cluster's own backend and servers, or first apply the other description without that server"));
+      return absl::FailedPreconditionError(
+          absl::StrCat("load balancer ", host, ": server ", backend, "/", server, " is in the description of ",
+                       registry.hides_names() ? "another cluster" : absl::StrCat("cluster ", cluster),
+                       "; name this cluster's own backend and servers, or first remove the server from the other "
+                       "cluster's description and apply that description"));
     }
   }
   return absl::OkStatus();

@@ -151,8 +151,9 @@ std::set<std::string> OtherBackends(const ClusterView& view, const v1::LoadBalan
 }
 
 std::string OtherBackendWords(const std::string& other, const v1::LoadBalancerDescription& described) {
-  return absl::StrCat("backend ", other, " leads to the same instances as ", described.backend(),
-                      ", but the description leaves it out, so its clients are not drained; add it to load_balancers");
+  return absl::StrCat(
+      "backend ", other, " leads to the same instances as ", described.backend(),
+      ", but is missing from the description, so its clients are not drained; add it to load_balancers");
 }
 
 }  // namespace jettyfleet

@@ -87,7 +87,8 @@ Serving ServerFits(const v1::LbServerFact& fact, const v1::ResourceDescription& 
   const bool gets_clients =
       state == v1::LbServerFact::SERVER_STATE_IN_SERVICE || state == v1::LbServerFact::SERVER_STATE_NOT_CHECKED;
   if (!gets_clients && IsSpare(resource, started, node)) {
-    return {v1::ANSWER_YES, absl::StrCat(words, "; ", node, " is a spare node: clone.max instances run elsewhere")};
+    return {v1::ANSWER_YES, absl::StrCat(words, "; ", node,
+                                         " is a spare node: all instances that clone.max allows run on other nodes")};
   }
   return {v1::ANSWER_NO, absl::StrCat("ready (", words, "), but the cluster runs no instance on ", node)};
 }

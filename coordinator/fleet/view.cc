@@ -83,12 +83,12 @@ std::string DcClaims(const ClusterView& view) {
 
 std::string QuorumWithoutDc(const ClusterView& view, absl::Time since) {
   const bool has_quorum = HasQuorum(view, since) == v1::ANSWER_YES;
-  return absl::StrCat(has_quorum ? "the connected nodes have it, but " : "", DcClaims(view));
+  return absl::StrCat(has_quorum ? "the connected nodes have quorum, but " : "", DcClaims(view));
 }
 
 std::string WhyNotConnected(const ClusterView& view, const HostView& host) {
   if (host.obeys_epoch == 0) {
-    return "its agent is not connected, so its state is unknown; run 'systemctl status jettyfleet-agent' there";
+    return "its agent is not connected, so its state is unknown; run 'systemctl status jettyfleet-agent' on that host";
   }
   return absl::StrCat(
       "its agent accepts only another coordinator. This coordinator's journal is new or outdated (epoch ", view.epoch,

@@ -60,8 +60,8 @@ bool HistorySweep::SweepEvents(absl::Time now) {
 absl::Duration HistorySweep::Sweep() {
   const absl::StatusOr<std::vector<KeptOperation>> operations = store_.Operations();
   if (!operations.ok()) {
-    LogWarning(absl::StrCat("history: could not be searched for old operations: ",
-                            std::string(operations.status().message())));
+    LogWarning(
+        absl::StrCat("history: the search for old operations failed: ", std::string(operations.status().message())));
     return kUsually;
   }
   const absl::Time now = Count(*operations);

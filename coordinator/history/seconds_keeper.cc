@@ -57,7 +57,7 @@ void SecondsKeeper::KeepLast(const std::string& operation_id, const TrafficProbe
   if (stored.ok() || complained_) return;
   complained_ = true;
   LogWarning(absl::StrCat("operation ", operation_id,
-                          ": its traffic per second could not be stored: ", std::string(stored.message())));
+                          ": the per-second traffic statistics could not be stored: ", std::string(stored.message())));
 }
 
 std::vector<v1::StepMark> StepMarks(const Operation& operation) {

@@ -98,7 +98,7 @@ absl::Status SqliteError(sqlite3* connection, const std::string& path, int code)
   const int system_error = sqlite3_system_errno(connection) != 0 ? sqlite3_system_errno(connection) : errno;
   const std::string journal = absl::StrCat("journal ", path, ": ");
   if (IsFull(primary, system_error)) {
-    return absl::ResourceExhaustedError(absl::StrCat(journal, "disk full: free space or move it"));
+    return absl::ResourceExhaustedError(absl::StrCat(journal, "disk full: free up space or move the journal"));
   }
   switch (primary) {
     case SQLITE_BUSY:
@@ -191,7 +191,7 @@ absl::Status SqliteDatabase::CheckKind() const {
   if (*version > kDatabaseVersion) {
     return absl::FailedPreconditionError(absl::StrCat("journal ", path_, ": has format ", *version,
                                                       ", written by a newer jettyfleet; this version supports ",
-                                                      kDatabaseVersion, ": run the newer one"));
+                                                      kDatabaseVersion, ": run the newer version"));
   }
   return absl::OkStatus();
 }
@@ -263,7 +263,7 @@ absl::Status SqliteDatabase::Transact(const std::function<absl::Status()>& body)
 }
 
 absl::Status SqliteDatabase::Write(RecordUse use, const std::function<absl::Status()>& body) {
-  const std::string full = absl::StrCat("journal ", path_, ": disk full: free space or move it");
+  const std::string full = absl::StrCat("journal ", path_, ": disk full: free up space or move the journal");
   if (use == RecordUse::kOrdinary) {
     absl::Status status = reserve_.Make() ? Transact(body) : absl::ResourceExhaustedError(full);
     if (!absl::IsResourceExhausted(status)) return status;

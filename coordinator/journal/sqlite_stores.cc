@@ -193,7 +193,7 @@ absl::Status SqliteHistoryStore::StoreSeconds(const std::string& operation_id,
   *all.mutable_rows() = {seconds.begin(), seconds.end()};
   const std::string payload = all.SerializeAsString();
   if (payload.size() > kLargestSecondsBytes) {
-    return absl::InvalidArgumentError(absl::StrCat("the traffic of operation ", operation_id, " per second has ",
+    return absl::InvalidArgumentError(absl::StrCat("the per-second traffic record of operation ", operation_id, " has ",
                                                    payload.size(), " bytes; ", kLargestSecondsBytes, " is the limit"));
   }
   return database_.Write(RecordUse::kOrdinary,
@@ -207,8 +207,9 @@ absl::StatusOr<std::vector<v1::TrafficSecond>> SqliteHistoryStore::FindSeconds(c
     const absl::string_view payload = row.Bytes(1);
     if (PayloadChecksum(payload) != row.Int(0) ||
         !all.ParseFromArray(payload.data(), static_cast<int>(payload.size()))) {
-      return absl::DataLossError(absl::StrCat("journal ", database_.path(), ": the traffic of operation ", operation_id,
-                                              " per second is damaged; leave out --seconds, or restore a backup"));
+      return absl::DataLossError(absl::StrCat("journal ", database_.path(),
+                                              ": the per-second traffic record of operation ", operation_id,
+                                              " is damaged; leave out --seconds, or restore a backup"));
     }
     return false;
   };

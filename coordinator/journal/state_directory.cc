@@ -28,7 +28,7 @@ absl::Status MakeError(const std::string& path, int error) {
           absl::StrCat(what, ": give the coordinator's user write access there, or choose another --state"));
     case ENOSPC:
     case EDQUOT:
-      return absl::ResourceExhaustedError(absl::StrCat(what, ": free space, or choose another --state"));
+      return absl::ResourceExhaustedError(absl::StrCat(what, ": free up disk space, or choose another --state"));
     default:
       return absl::FailedPreconditionError(absl::StrCat(what, ": choose another --state"));
   }

@@ -233,7 +233,7 @@ std::optional<v1::Notice> NoticeOf(const std::string& cluster, const v1::Schedul
   if (opening.result() != v1::ScheduleOpening::RESULT_MISSED) return std::nullopt;
   v1::Notice notice =
       Make("drill-missed", kWarning, cluster,
-           absl::StrCat("schedule ", opening.schedule(), " of ", cluster, " missed its window of ",
+           absl::StrCat("schedule ", opening.schedule(), " of ", cluster, " missed its window, which opened at ",
                         absl::FormatTime("%Y-%m-%d %H:%M UTC", FromProto(opening.opens_at()), absl::UTCTimeZone()),
                         ": ", opening.reason()));
   notice.set_who(absl::StrCat("schedule ", opening.schedule()));

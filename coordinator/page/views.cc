@@ -52,7 +52,8 @@ bool HasAll(const std::vector<Cell>& row, const std::vector<std::string>& words)
 }
 
 Cell FleetVerdict(std::size_t all, std::size_t bad, std::size_t unknown, std::size_t planned) {
-  if (all == 0) return {"No cluster is known yet: no agent has connected and nothing has been applied", Tone::kUnknown};
+  if (all == 0)
+    return {"No cluster is known yet: no agent has connected and no description has been applied", Tone::kUnknown};
   if (bad > 0)
     return {absl::StrCat(Count(bad, "cluster"), " of ", all, bad == 1 ? " is" : " are", " not healthy"), Tone::kBad};
   if (unknown > 0) {
@@ -100,8 +101,8 @@ std::vector<std::string> Holds(const std::string& id, const v1::ClusterStatus& c
     for (const v1::HostStatus& host : *hosts) {
       for (const v1::LeaseFact& lease : host.report().leases()) {
         if (lease.operation_id() != id || FromProto(lease.ends_at()) < now) continue;
-        holds.push_back(absl::StrCat(lease.kind(), " of ", lease.target(), ", armed on ", host.host(), ": expires in ",
-                                     SpanText(FromProto(lease.ends_at()) - now)));
+        holds.push_back(absl::StrCat(lease.kind(), " of ", lease.target(), ", lease set on ", host.host(),
+                                     ": expires in ", SpanText(FromProto(lease.ends_at()) - now)));
       }
     }
   }
@@ -195,7 +196,7 @@ PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsR
   }
   absl::StrAppend(
       &content, "</dl>\n",
-      HtmlSection("Nodes", Or(IfAny(NodesTable(cluster), "Each node, its Jetty, and its server at the load balancers"),
+      HtmlSection("Nodes", Or(IfAny(NodesTable(cluster), "Nodes, with their Jetty instances and load balancer servers"),
                               "No node agent has connected yet.")),
       HtmlSection("Load balancers", IfAny(LoadBalancersTable(cluster), "Each load balancer and its agent")),
       HtmlSection("Failures", Preformatted(RenderFailures(cluster, /*colour=*/false))),
@@ -270,7 +271,7 @@ PageView SchedulesPage(const v1::ListSchedulesResponse& schedules) {
   }
   absl::StrAppend(&content,
                   HtmlSection("Upcoming windows", Or(IfAny(table, "In UTC and in the schedule's time zone"),
-                                                     "No cluster's description has schedules.")),
+                                                     "No schedules are defined in any cluster description.")),
                   HtmlSection("Each schedule", IfAny(notes, "Current state")));
   return {"Schedules", std::move(content), "*"};
 }

@@ -235,7 +235,8 @@ void RecoverWatch::FollowEnd(const Moment& moment, const v1::ResourceDescription
   if (explanation.kind == Explanation::Kind::kExplained) return;
   if (const std::string limit = Limit(*instance, moment.now); !limit.empty()) {
     todo->say.push_back(absl::StrCat(explanation.primitive, " on ", node,
-                                     " has failed again; Pacemaker's own monitor will find it, because ", limit));
+                                     " has failed again; detection is left to Pacemaker's own monitor, because ",
+                                     limit));
     return;
   }
   Tell({explanation.primitive, node, absl::StrCat("unit ", unit.unit(), " is ", unit.active_state())}, moment.now,
@@ -262,7 +263,7 @@ void RecoverWatch::FollowSilence(const Moment& moment, const v1::ResourceDescrip
   }
   if (explanation.kind == Explanation::Kind::kExplained) return instance->silence.Postpone(moment.now);
   const std::string what =
-      absl::StrCat(explanation.primitive, " on ", node, " is active and does not serve: ", silent.failed);
+      absl::StrCat(explanation.primitive, " on ", node, " is active but not serving: ", silent.failed);
   if (!CanBeSpared(moment, resource, node, what, instance, todo)) return;
   if (const std::string limit = Limit(*instance, moment.now); !limit.empty()) {
     instance->silence.Postpone(moment.now);
@@ -272,7 +273,7 @@ void RecoverWatch::FollowSilence(const Moment& moment, const v1::ResourceDescrip
     return;
   }
   Tell({explanation.primitive, node,
-        absl::StrCat("unit ", unit.unit(), " is active and does not serve: ", silent.failed, ", ", described,
+        absl::StrCat("unit ", unit.unit(), " is active but not serving: ", silent.failed, ", ", described,
                      described == 1 ? " probe" : " probes in a row")},
        moment.now, instance, todo);
   instance->silence.Settle();

@@ -68,11 +68,11 @@ class Reconciler {
     const bool leads_there = known_port || ServerStateOf(fact) != v1::LbServerFact::SERVER_STATE_FAILING;
     if (SameIpAddress(fact.address(), described) && leads_there) return;
     const uint32_t port = known_port ? fact.port() : server.resource->ports().empty() ? 0 : server.resource->ports(0);
-    v1::SetLbAddress& set = *Add(server, absl::StrCat("address ", described, " port ", port),
-                                 absl::StrCat("was ", fact.address(), " port ", fact.port(),
-                                              "; the load balancer forgets this change at a reload, so correct its "
-                                              "configuration too"))
-                                 .mutable_set_lb_address();
+    v1::SetLbAddress& set =
+        *Add(server, absl::StrCat("address ", described, " port ", port),
+             absl::StrCat("was ", fact.address(), " port ", fact.port(),
+                          "; this change is lost when the load balancer reloads, so correct its configuration too"))
+             .mutable_set_lb_address();
     set.set_backend(server.backend);
     set.set_server(server.server);
     set.set_address(described);
@@ -107,9 +107,9 @@ class Reconciler {
     }
     if (InForce(lease)) {
       return Leave(server,
-                   absl::StrCat("is in ", word, " on lease ", lease->id(), " until ",
+                   absl::StrCat("is in ", word, " under lease ", lease->id(), " until ",
                                 absl::FormatTime("%H:%M:%SZ", FromProto(lease->ends_at()), absl::UTCTimeZone()),
-                                "; 'jettyfleet route restore --why TEXT ", server.node, "' ends it"),
+                                "; 'jettyfleet route restore --why TEXT ", server.node, "' ends the lease"),
                    true);
     }
     if (lease == nullptr && !take_over_) {
@@ -118,7 +118,7 @@ class Reconciler {
     }
     if (AnswersItself(view_, *server.resource, server.node, since_) != v1::ANSWER_YES) {
       return Leave(server, absl::StrCat("is in ", word, ", and ", server.node,
-                                        " fails its local health check, so it is not made ready"));
+                                        " fails its local health check, so the server is not set to ready"));
     }
     SetState(server, v1::LbServerFact::ADMIN_STATE_READY,
              lease == nullptr ? absl::StrCat("was in ", word, ", set outside jettyfleet")
@@ -135,7 +135,7 @@ class Reconciler {
     const bool elsewhere = other.fact->admin_state() != v1::LbServerFact::ADMIN_STATE_READY;
     const v1::LbServerFact::AdminState state =
         elsewhere ? other.fact->admin_state() : v1::LbServerFact::ADMIN_STATE_MAINT;
-    const std::string found = absl::StrCat("was ready, and lease ", other.Lease(kServerLease)->id(), " holds ",
+    const std::string found = absl::StrCat("was ready, although lease ", other.Lease(kServerLease)->id(), " holds ",
                                            server.node, " out of service");
     const absl::Status may = CheckDrain(view_, server.node, since_);
     if (!may.ok()) return Leave(server, absl::StrCat(found, "; left unchanged, because ", may.message()));

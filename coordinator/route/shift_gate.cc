@@ -79,7 +79,8 @@ absl::Status CheckServer(const ServerRef& server, const ShiftOrder& order, absl:
   }
   if (server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_READY) {
     return Refused(absl::StrCat(
-        server.Name(), " is in service already, with its full share; first run 'jettyfleet route drain --why TEXT ",
+        server.Name(),
+        " is in service already, with its full share of the traffic; first run 'jettyfleet route drain --why TEXT ",
         server.node, "'"));
   }
   if (server.Lease(kServerLease) == nullptr) {
@@ -136,7 +137,7 @@ absl::Status CheckShift(const ClusterView& view, const ShiftOrder& order, absl::
   }
   if (ServingNode(view, order, resource->name(), since).empty()) {
     return Refused(absl::StrCat("no other node of ", resource->name(),
-                                " is in service on every load balancer, so there is nothing to shift from"));
+                                " is in service on every load balancer, so there is no node to shift traffic from"));
   }
   return absl::OkStatus();
 }
@@ -178,7 +179,7 @@ std::string WhyNotKept(const WalkAnswer& walked, bool may_move) {
   }
   if (walked.lost > 0) return absl::StrCat("the session was lost ", walked.lost, " times");
   if (const uint32_t missing = walked.requests - walked.counted - walked.without_counter; missing > 0) {
-    return absl::StrCat("the counter is missing in ", missing, " of ", walked.requests, " answers");
+    return absl::StrCat("the session counter is missing from ", missing, " of ", walked.requests, " answers");
   }
   if (walked.regressed > 0) return absl::StrCat("the session regressed ", walked.regressed, " times");
   if (walked.moved > 0 && !may_move)

@@ -126,8 +126,8 @@ void JudgeState(const v1::RouteNode& node, const v1::RouteServer& server, const 
     const std::string state = AdminWord(fact.admin_state());
     if (lease == nullptr) {
       found->No(absl::StrCat("is in ", state,
-                             ", set outside jettyfleet; set it to ready there, or run 'jettyfleet route apply "
-                             "--take-over --why TEXT'"));
+                             ", set outside jettyfleet; set it to ready on the load balancer, or run 'jettyfleet route "
+                             "apply --take-over --why TEXT'"));
     } else if (FromProto(lease->ends_at()) <= now) {
       found->No(absl::StrCat("is in ", state, " though lease ", lease->id(),
                              " has expired; run 'jettyfleet route apply --why TEXT'"));

@@ -33,15 +33,17 @@ bool MayHaveDied(const ClusterView& view, const ServerRef& server) {
 // Why clients cannot rely on `server`; empty: they can.
 std::string WhyNotServing(const ClusterView& view, const ServerRef& server, absl::Time since) {
   if (!server.SeenSince(since)) return "was not observed";
-  if (FindQuarantine(view, server.node, server.resource->name()) != nullptr) return "is in quarantine (see status)";
+  if (FindQuarantine(view, server.node, server.resource->name()) != nullptr)
+    return "is in quarantine (see 'jettyfleet status')";
   if (server.Lease(kServerLease) != nullptr && ServerStateOf(*server.fact) == v1::LbServerFact::SERVER_STATE_OUT) {
     return absl::StrCat("is in ", AdminWord(server.fact->admin_state()),
-                        " on a lease ('jettyfleet route restore --why TEXT ", server.node, "' ends it)");
+                        " under a lease ('jettyfleet route restore --why TEXT ", server.node, "' ends the lease)");
   }
   if (TakesTraffic(*server.fact) != v1::ANSWER_YES) return absl::StrCat("is ", StateWords(*server.fact));
   if (MayHaveDied(view, server)) return "has just lost its agent, and the load balancer may not have noticed yet";
   const bool asked = ConnectedNode(view, server.node) != nullptr;
-  if (!asked && !ServesClients(view, server)) return "has no agent, and its load balancer reports no health";
+  if (!asked && !ServesClients(view, server))
+    return "has no connected agent, and its load balancer reports no health status";
   if (asked && AnswersItself(view, *server.resource, server.node, since) != v1::ANSWER_YES) {
     return "fails its local health check";
   }
@@ -52,10 +54,10 @@ std::string WhatItAnswered(const ClusterView& view, const v1::ResourceDescriptio
   const HostView* const host = ConnectedNode(view, node);
   if (host == nullptr) return "its agent is not connected";
   const v1::HttpFact* const fact = HttpOf(*host, resource);
-  if (fact == nullptr || fact->healthy() != v1::ANSWER_NO) return "its agent has not reported an answer";
+  if (fact == nullptr || fact->healthy() != v1::ANSWER_NO) return "its agent has not reported a health check result";
   if (fact->status() == 0) return absl::StrCat("its agent got no HTTP answer: ", fact->error());
   return absl::StrCat("its agent got HTTP status ", fact->status(),
-                      fact->body_matches() == v1::ANSWER_NO ? " and a different body" : "");
+                      fact->body_matches() == v1::ANSWER_NO ? " and an unexpected body" : "");
 }
 
 }  // namespace

@@ -73,7 +73,7 @@ absl::StatusOr<std::unique_ptr<PortListener>> PortListener::Open(const std::stri
     UniqueFd listener;
     error = ListenOn(address, &listener);
     if (error == EADDRINUSE) {
-      return absl::UnavailableError(absl::StrCat(failure, ": is another coordinator running there?"));
+      return absl::UnavailableError(absl::StrCat(failure, ": is another coordinator listening on this port?"));
     }
     // A name may have addresses that this host lacks, such as ::1 without IPv6.
     if (error != 0) continue;

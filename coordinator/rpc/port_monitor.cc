@@ -47,10 +47,11 @@ void PortMonitor::Run(const std::stop_token& stop) const {
     if (stop.stop_requested()) return;
     if (answer.ok() && failing) LogInfo("the coordinator answers on its own port again");
     if (!answer.ok() && !failing) {
-      LogWarning(absl::StrCat("the coordinator does not answer on its own port (", address_.Host(), " port ",
-                              address_.port(), "): ", answer.message(),
-                              ever_answered ? "; systemd's watchdog will stop it if this persists"
-                                            : "; let this host connect to it, or the watchdog cannot check the port"));
+      LogWarning(absl::StrCat(
+          "the coordinator does not answer on its own port (", address_.Host(), " port ", address_.port(),
+          "): ", answer.message(),
+          ever_answered ? "; systemd's watchdog will stop the coordinator if this persists"
+                        : "; allow connections from this host to the port, so that the watchdog can check it"));
     }
     failing = !answer.ok();
     ever_answered = ever_answered || answer.ok();

@@ -221,7 +221,7 @@ std::optional<v1::DrillSpec> Scheduler::StepOne(const v1::ScheduleDescription& s
 std::string Scheduler::WhyMissed(const std::string& schedule, absl::Time latest) const {
   const auto known = hindrances_.find(schedule);
   if (known != hindrances_.end()) return known->second;
-  if (awake_since_ > latest) return "the coordinator was not running while a drill could have started";
+  if (awake_since_ > latest) return "the coordinator was not running at the time when a drill could have started";
   return "the window is too short for a drill, or an earlier window was still open";
 }
 
@@ -396,9 +396,9 @@ absl::Status Scheduler::Pause(const std::string& schedule, const v1::SchedulePau
   if (memory_.schedules().empty() || (!schedule.empty() && Remembered(schedule) == nullptr)) {
     return absl::NotFoundError(absl::StrCat(
         "cluster ", cluster_, schedule.empty() ? " has no schedule" : absl::StrCat(" has no schedule ", schedule),
-        "; described: ", absl::StrJoin(memory_.schedules(), ", ", [](std::string* out, const Memory& one) {
-          out->append(one.name());
-        })));
+        "; schedules in the description: ",
+        absl::StrJoin(memory_.schedules(), ", ",
+                      [](std::string* out, const Memory& one) { out->append(one.name()); })));
   }
   for (Memory& memory : *memory_.mutable_schedules()) {
     if (schedule.empty() || memory.name() == schedule) *memory.mutable_pause() = pause;

@@ -17,7 +17,9 @@ absl::Status Check(const v1::FleetSpec& spec) {
   if (!spec.operation().nodes().empty())
     return wrong("--node works only for a single cluster; leave it out, or name the cluster");
   if (!spec.operation().rollout().canary_nodes().empty()) {
-    return wrong("canaries by name work only for a single cluster; give their number instead, or name the cluster");
+    return wrong(
+        "canary nodes can be named only for a single cluster; specify the number of canaries instead, or name the "
+        "cluster");
   }
   if (spec.selector().size() > kLongestSelector)
     return wrong("the selector is longer than ", kLongestSelector, " bytes");

@@ -25,10 +25,9 @@ absl::StatusOr<std::size_t> SoFar(const std::string& wave, std::size_t all) {
   const bool read = !digits.empty() && std::all_of(digits.begin(), digits.end(), absl::ascii_isdigit) &&
                     absl::SimpleAtoi(digits, &number);
   if (!read || number == 0 || (percent && number > 100)) {
-    return absl::InvalidArgumentError(
-        absl::StrCat("wave '", wave,
-                     "' is not valid; give a number of clusters (5), a share of all (10%) or a label "
-                     "(ring=early)"));
+    return absl::InvalidArgumentError(absl::StrCat(
+        "wave '", wave,
+        "' is not valid; give a number of clusters (5), a percentage of all clusters (10%) or a label (ring=early)"));
   }
   // Rounded up: the smallest share is one cluster.
   return percent ? (all * number + 99) / 100 : std::min<std::size_t>(number, all);
@@ -186,11 +185,12 @@ std::vector<v1::FleetPart> FleetRun::Step(const Look& look, const NewId& new_id,
     }
     if (!operation_.paused_by().empty()) return {};
     if (WaitsForPeople(tally)) {
-      Pause(absl::StrCat("jettyfleet: it was refused or aborted on ", Named(WasStopped),
-                         ", which is not the archive's fault, so nothing is rolled back"));
+      Pause(absl::StrCat("jettyfleet: the rollout was refused or aborted on ", Named(WasStopped),
+                         "; the archive was not the cause, so nothing is rolled back"));
       calls_people_ = true;
       news_.push_back(absl::StrCat(operation_.id(), " is paused by ", operation_.paused_by(),
-                                   "; 'jettyfleet rollout resume ", operation_.id(), "' retries the refused clusters"));
+                                   "; 'jettyfleet rollout resume ", operation_.id(),
+                                   "' retries the clusters on which the rollout was refused"));
       return {};
     }
     if (tally.waiting_in_wave > 0) return BeginMore(tally, look, new_id, now);

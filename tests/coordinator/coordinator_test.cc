@@ -267,7 +267,7 @@ TEST_F(CoordinatorTest, AnApplyThatOnlyWaitsGivesWayToANewerOne) {
   auto second = fleet_stub_->Apply(&newer, request);
   while (first->Read(&progress)) {
   }
-  EXPECT_THAT(first->Finish().error_message(), HasSubstr("a newer apply takes its place"));
+  EXPECT_THAT(first->Finish().error_message(), HasSubstr("superseded by a newer apply"));
   answers(v1::ANSWER_YES);
   EXPECT_THAT(LastOf<v1::ApplyProgress>(std::move(second)), testing::Not(HasSubstr("FAILED")));
 }

@@ -26,7 +26,7 @@ class CheckPortBalancer final : public BalancerKind {
 
   std::string DescribeBlindSpot(const v1::LoadBalancerDescription& described) const override {
     return absl::StrCat("the load balancer that polls port ", described.check_port(),
-                        " on the nodes is not observed: it is given ",
+                        " on the nodes is not observed: jettyfleet allows it ",
                         absl::FormatDuration(FromProto(described.notices_within())), " to notice each change");
   }
 

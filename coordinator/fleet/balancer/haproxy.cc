@@ -33,16 +33,16 @@ class HaproxyBalancer final : public BalancerKind {
     if (is_maintained && !absl::StartsWith(fact.status(), "MAINT")) words += ", in maint";
     if (state == v1::LbServerFact::SERVER_STATE_NOT_CHECKED) {
       words +=
-          ": HAProxy does not check the application over HTTP, so it sends clients there even if every answer is an "
-          "error; add 'option httpchk' to the backend and 'check' to the server, as 'jettyfleet route render haproxy' "
-          "prints";
+          ": HAProxy does not check the application over HTTP, so it sends clients to this server even if every "
+          "response is an error; add 'option httpchk' to the backend and 'check' to the server, as 'jettyfleet route "
+          "render haproxy' prints";
     }
     return words;
   }
 
   std::string AdviseOnFailingCheck(const v1::LbServerFact& fact) const override {
     if (fact.check_code() == 0)
-      return "check that the load balancer can reach it, and that HAProxy's check is the one described";
+      return "check that the load balancer can reach the node, and that HAProxy's health check matches the description";
     return "HAProxy's health check differs from the agent's: compare it with 'jettyfleet route render haproxy -f "
            "cluster.yaml'";
   }

@@ -84,7 +84,7 @@ void AccessDesk::FollowRules() {
   gate_.EndLooking(absl::UnavailableError("the access rules have changed"));
   RecordChanges(now.text);
   const absl::Status kept = notes_.Change({{kRules, now.text}, {kEverNamed, absl::StrJoin(rules_.EverNamed(), "\n")}});
-  if (!kept.ok()) LogWarning(absl::StrCat("the access rules are not stored: ", kept.message()));
+  if (!kept.ok()) LogWarning(absl::StrCat("the access rules could not be stored: ", kept.message()));
 }
 
 void AccessDesk::RecordChanges(const std::string& text) {
@@ -138,7 +138,7 @@ void AccessDesk::Look() {
   Serials listed = list_.Look().listed;
   if (listed == stored_) return;
   const absl::Status kept = notes_.Put(absl::StrCat(kNotes, kListed), absl::StrJoin(listed, "\n"));
-  if (!kept.ok()) return LogWarning(absl::StrCat("the deny list is not stored: ", kept.message()));
+  if (!kept.ok()) return LogWarning(absl::StrCat("the deny list could not be stored: ", kept.message()));
   stored_ = std::move(listed);
 }
 

@@ -107,7 +107,7 @@ absl::Status AccessJudge::JudgeTargets(const Identity& who, const v1::DrillSpec&
   const std::string name = OneLine(part->name());
   const std::string target = part->target().empty() ? "an undescribed target" : OneLine(part->target());
   return RefuseOn(who, absl::StrCat("deploy ", name, " to ", target), &cluster,
-                  absl::StrCat("your rule allows only the target that the description gives to ", name,
+                  absl::StrCat("your access rule allows only the target path that the description specifies for ", name,
                                ", under identity.archives or, for a folder, under configuration"));
 }
 

@@ -81,9 +81,9 @@ absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, co
   const bool is_balancer = caller.role == Role::kLb;
   if (!is_balancer && caller.role != Role::kAgent) return absl::PermissionDeniedError("only agents may open a session");
   if (hello.host() != caller.name || hello.cluster() != caller.cluster) {
-    return absl::PermissionDeniedError(absl::StrCat("the hello says ", hello.cluster(), "/", hello.host(),
-                                                    ", the certificate says ", caller.cluster, "/", caller.name,
-                                                    "; give the agent its own certificate"));
+    return absl::PermissionDeniedError(absl::StrCat(
+        "the agent identifies itself as ", hello.cluster(), "/", hello.host(), ", but its certificate was issued to ",
+        caller.cluster, "/", caller.name, "; give the agent its own certificate"));
   }
   if (hello.kind() != (is_balancer ? v1::Hello::KIND_LOAD_BALANCER : v1::Hello::KIND_NODE)) {
     return absl::PermissionDeniedError(
@@ -91,15 +91,15 @@ absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, co
   }
   if (hello.protocol_min() > kProtocol || hello.protocol_max() < kProtocol) {
     return absl::FailedPreconditionError(absl::StrCat("the agent speaks protocol ", hello.protocol_min(), " to ",
-                                                      hello.protocol_max(), ", this coordinator ", kProtocol,
-                                                      "; upgrade the older of the two"));
+                                                      hello.protocol_max(), ", but this coordinator speaks protocol ",
+                                                      kProtocol, "; upgrade the older of the two"));
   }
   const HostKey key{caller.cluster, caller.name};
   if (!Obeys(hello.obeyed_coordinator(), hello.highest_epoch(), coordinator_uuid_, registry_.epoch())) {
     NoteRefusal(key, hello.highest_epoch());
     return absl::FailedPreconditionError(absl::StrCat(
         "the agent refuses this coordinator, which has epoch ", registry_.epoch(), ", because it has accepted ",
-        hello.obeyed_coordinator().empty() ? "another" : hello.obeyed_coordinator(), " up to epoch ",
+        hello.obeyed_coordinator().empty() ? "another coordinator" : hello.obeyed_coordinator(), " up to epoch ",
         hello.highest_epoch(), "; `jettyfleet status` says what to do"));
   }
   if (const auto old = peers_.find(key); old != peers_.end()) {
@@ -178,7 +178,8 @@ void AgentDesk::OnMessage(const std::shared_ptr<AgentSession>& session, const v1
       return;
     case v1::AgentMessage::kHello:
     case v1::AgentMessage::KIND_NOT_SET:
-      return session->Close(absl::InvalidArgumentError("a message of an unknown kind, or a second hello"));
+      return session->Close(
+          absl::InvalidArgumentError("the agent sent a message of an unknown type, or a second handshake (hello)"));
   }
   Changed(key);
 }
@@ -397,7 +398,7 @@ void AgentDesk::Heartbeat() {
   for (const auto entry : turns_[turn_]) {
     auto& [key, peer] = *entry;
     if (peer.pulse.IsGone(now)) {
-      to_end.emplace_back(peer.session, absl::DeadlineExceededError("nothing was heard from this agent"));
+      to_end.emplace_back(peer.session, absl::DeadlineExceededError("timed out waiting for a message from this agent"));
       continue;
     }
     if (const absl::Status welcome = callbacks_.still_welcome(peer.session->serial()); !welcome.ok()) {

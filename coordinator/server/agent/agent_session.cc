@@ -55,7 +55,7 @@ void AgentSession::OnReadDone(bool ok) {
 void AgentSession::Take(const std::shared_ptr<AgentSession>& self) {
   if (greeted_) return handler_.OnMessage(self, incoming_);
   if (!incoming_.has_hello()) {
-    return Close(absl::FailedPreconditionError("the first message must be a hello"));
+    return Close(absl::FailedPreconditionError("the first message must be the handshake (hello)"));
   }
   const absl::Status verdict = handler_.OnHello(self, caller_.identity, incoming_.hello());
   if (!verdict.ok()) return Close(verdict);
@@ -102,7 +102,7 @@ std::string Arrivals::Judge(const std::string& boot_id, std::string usual, absl:
       if (now - twins_told_at_ < kTwinsAgain) return "";
       twins_told_at_ = now;
       return "two hosts take turns connecting with this certificate, so the reported state may belong to either; stop "
-             "jettyfleet-agent on the host that was copied, and give it its own certificate";
+             "jettyfleet-agent on the cloned host, and give that host its own certificate";
     }
   }
   const bool often = latest_.size() == kMostInAWhile && now - latest_.front() < kWhile;

@@ -154,7 +154,7 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
   if (running != applying_.end() && running->second.run->only_waits() && running->second.next == nullptr) {
     // Whoever has described the application wrongly corrects it, and would else wait until that one gives up.
     running->second.next = [this, request, who, stream = std::move(stream)] { Start(request, who, stream); };
-    return changes_.Abort(cluster, absl::StrCat(who, ": a newer apply takes its place"));
+    return changes_.Abort(cluster, absl::StrCat(who, ": superseded by a newer apply"));
   }
   if (const absl::Status prepared = Prepare(&description); !prepared.ok()) return stream->Close(prepared);
   if (const std::string why_not = WhyNotInParallel(description, *registry_.Find(cluster)); !why_not.empty()) {

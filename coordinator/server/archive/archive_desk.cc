@@ -74,11 +74,13 @@ void Discard(PartFile& part) {
 
 absl::Status ArchivePush::Write(absl::string_view data) {
   if (data.size() > kArchiveChunkBytes) {
-    return absl::InvalidArgumentError(absl::StrCat("a chunk of ", data.size(), " bytes; at most ", kArchiveChunkBytes));
+    return absl::InvalidArgumentError(
+        absl::StrCat("a chunk of ", data.size(), " bytes exceeds the limit of ", kArchiveChunkBytes));
   }
   const uint64_t present = part_ == nullptr ? entry_.size() : part_->size();
   if (data.size() > entry_.size() - present) {
-    return absl::InvalidArgumentError(absl::StrCat("more content than the ", entry_.size(), " bytes announced"));
+    return absl::InvalidArgumentError(
+        absl::StrCat("the upload is larger than the ", entry_.size(), " bytes announced"));
   }
   absl::Status written = store_.CheckFree(data.size());
   if (written.ok()) written = part_->Append(data);
@@ -261,7 +263,7 @@ absl::StatusOr<v1::ArchiveEntry> ArchiveDesk::FindContent(const std::string& sha
   for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
     if (entry->sha256() == sha256) return *entry;
   }
-  return absl::NotFoundError(absl::StrCat("the coordinator has no archive with the content ", sha256));
+  return absl::NotFoundError(absl::StrCat("the coordinator has no archive with SHA-256 ", sha256));
 }
 
 v1::ListArchivesResponse ArchiveDesk::List(const v1::ListArchivesRequest& request) const {
@@ -313,8 +315,8 @@ void ArchiveDesk::OpenFetch(const v1::FetchArchiveRequest& request, const std::s
   verifier_.Open(request.sha256(), [this, request, resumes,
                                     done = std::move(done)](const absl::StatusOr<ArchiveSource>& opened) {
     if (!opened.ok() || !resumes) return done(opened);
-    const absl::Status differs = absl::FailedPreconditionError(
-        absl::StrCat("the content does not begin with the ", request.offset(), " bytes that the agent has"));
+    const absl::Status differs = absl::FailedPreconditionError(absl::StrCat(
+        "the archive does not begin with the ", request.offset(), " bytes that the agent has already downloaded"));
     if (request.offset() > opened->size) return done(differs);
     HashInSlices(
         loop_, opened->file, opened->file->get(), absl::StrCat("stored content ", request.sha256()), request.offset(),

@@ -65,7 +65,7 @@ void ChangeDesk::Abort(const std::string& cluster, const std::string& by) {
   std::vector records{StopRecord(HeadOf(book, clock_.WallNow()), v1::StopRequested::CAUSE_OPERATOR, by)};
   // Without it the next coordinator goes on with an apply.
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kUndo); !kept.ok()) {
-    LogError(absl::StrCat("the abort of ", book.id, " is not in the journal: ", kept.message()));
+    LogError(absl::StrCat("the abort of ", book.id, " could not be recorded in the journal: ", kept.message()));
   }
   running.change.Abort(by);
   core_.Post([this, cluster] { Step(cluster); });
@@ -99,7 +99,7 @@ void ChangeDesk::RecordEnd(const Order& order, const absl::Status& status) {
   std::vector records{order.end_record(HeadOf(order.book, clock_.WallNow()), status)};
   // Without it the next coordinator takes an apply up again, and finds out for itself that nothing is left to do.
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kUndo); !kept.ok()) {
-    LogError(absl::StrCat("the end of ", order.book.id, " is not in the journal: ", kept.message()));
+    LogError(absl::StrCat("the end of ", order.book.id, " could not be recorded in the journal: ", kept.message()));
   }
 }
 

@@ -222,7 +222,8 @@ void CheckRun::BeginLook(const ClusterView& view, absl::Time now) {
     v1::Action action;
     *action.mutable_look_for_markers() = LookOrder(view.description, inspections, markers_, node);
     if (action.look_for_markers().markers().empty()) {
-      hosts_[node].sightings = absl::FailedPreconditionError("no other node left a marker");
+      hosts_[node].sightings =
+          absl::FailedPreconditionError("no other node wrote a marker file for the shared-directory test");
       continue;
     }
     Issue(view, node, Purpose::kLook, std::move(action), now);

@@ -61,8 +61,8 @@ void DocumentDesk::AskForNext(const std::shared_ptr<Reading>& reading) {
       return reading->done(absl::UnavailableError(absl::StrCat(reading->host, ": ", result.message())));
     }
     if (reading->what.offset() > 0 && piece.sha256() != reading->sha256) {
-      return reading->done(
-          absl::AbortedError(absl::StrCat("it changed on ", reading->host, " while it was read; try again")));
+      return reading->done(absl::AbortedError(
+          absl::StrCat("the requested data changed on ", reading->host, " while it was being read; try again")));
     }
     reading->sha256 = piece.sha256();
     reading->piece(piece.data());
@@ -81,9 +81,10 @@ void DocumentDesk::ReadConfiguration(const std::string& cluster, const v1::ReadC
   const ClusterView& view = registry_.clusters().at(cluster);
   const v1::ResourceDescription* const resource = ResourceNamed(view, request.resource());
   if (resource == nullptr) {
-    return stream->Close(absl::FailedPreconditionError(absl::StrCat("name a described resource of ", cluster,
-                                                                    " with --resource; 'jettyfleet describe' and "
-                                                                    "'jettyfleet apply' add one")));
+    return stream->Close(
+        absl::FailedPreconditionError(absl::StrCat("specify a resource from the description of ", cluster,
+                                                   " with --resource; 'jettyfleet describe' and "
+                                                   "'jettyfleet apply' add one")));
   }
   const std::string node = request.node().empty() ? AnyConnectedNode(view) : request.node();
   if (!view.nodes.contains(node)) {

@@ -169,8 +169,8 @@ absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
     add(next->first, next->second);
     if (!request.in_pages() && bytes > kLongestAnswerBytes) {
       return absl::OutOfRangeError(
-          absl::StrCat("all ", clusters.size(),
-                       " clusters are too many for this version of the client; name one, or update the client"));
+          absl::StrCat("the fleet has ", clusters.size(),
+                       " clusters, too many for this version of the client; name one cluster, or update the client"));
     }
   }
   return absl::OkStatus();
@@ -214,10 +214,10 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, con
       if (FindBy(host.report.units(), &v1::UnitFact::unit, name) == nullptr) continue;
       nodes_of_unit[unit.unit()].push_back(node);
       if (unit.unit_file_state() == "enabled") {
-        response->add_remarks(
-            absl::StrCat(node, ": ", unit.unit(),
-                         " is enabled at boot, so systemd would start it without the cluster; run 'systemctl disable ",
-                         unit.unit(), "'"));
+        response->add_remarks(absl::StrCat(
+            node, ": ", unit.unit(),
+            " is enabled at boot, so systemd would start it outside Pacemaker's control; run 'systemctl disable ",
+            unit.unit(), "'"));
       }
     }
   }

@@ -45,8 +45,8 @@ void MetricsPage::Answer(const HttpRequest& request, HttpServer::Answered answer
     // TLS looks at that when the connection begins, and Prometheus keeps one for good.
     if (request.peer->ends_at < clock_.WallNow()) {
       return answered({403, kText,
-                       "the certificate has expired: jettyfleet pki renew --dir /etc/jettyfleet/authority --out new "
-                       "makes a new one\n"});
+                       "the certificate has expired; renew it with 'jettyfleet pki renew --dir "
+                       "/etc/jettyfleet/authority --out new'\n"});
     }
   }
   if (!IsFor(request.target, "/metrics")) return answered({404, kText, "not found; the only page is /metrics\n"});

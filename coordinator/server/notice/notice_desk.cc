@@ -250,7 +250,7 @@ absl::StatusOr<v1::NoticeAnswer> SendNotice(const std::string& socket, const v1:
   }
   std::string text;
   if (!google::protobuf::util::MessageToJsonString(notice, &text).ok()) {
-    return absl::InvalidArgumentError("a notice has text that is not UTF-8");
+    return absl::InvalidArgumentError("a notification contains text that is not valid UTF-8");
   }
   std::string answer;
   const int error = Exchange(fd.get(), text, absl::Now() + timeout, stop, &answer);
@@ -258,7 +258,7 @@ absl::StatusOr<v1::NoticeAnswer> SendNotice(const std::string& socket, const v1:
   if (error != 0) return Unreachable(socket, std::strerror(error));
   v1::NoticeAnswer parsed;
   if (answer.empty() || !google::protobuf::util::JsonStringToMessage(answer, &parsed).ok()) {
-    return Unreachable(socket, "it ended without an answer; see journalctl -u 'jettyfleet-notify@*'");
+    return Unreachable(socket, "the program exited without responding; see journalctl -u 'jettyfleet-notify@*'");
   }
   return parsed;
 }

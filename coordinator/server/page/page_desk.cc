@@ -90,7 +90,8 @@ absl::Status PageSessions::Open() {
 absl::StatusOr<std::string> PageSessions::Invite(const v1::PageHolder& holder, absl::Time now) {
   Forget(now);
   if (invited_.size() >= kMostInvited) {
-    return absl::ResourceExhaustedError("too many addresses were created in the last minute; try again in a minute");
+    return absl::ResourceExhaustedError(
+        "too many sign-in addresses were created in the last minute; try again in a minute");
   }
   const std::string word = RandomHex(kSecretDigits);
   invited_[DigestOf(word)] = {holder, now + kInvitation};
@@ -156,8 +157,8 @@ void PageDesk::Serve(const HttpRequest& request, const Answered& answered) {
   const v1::PageHolder* const holder = HolderOf(session);
   if (holder == nullptr) {
     return ShowNotice("", "Sign in",
-                      "You are not signed in. Run `jettyfleet ui` where you use the jettyfleet client. It prints "
-                      "an address that signs you in; it works once, within one minute.",
+                      "You are not signed in. Run `jettyfleet ui` on a host with the jettyfleet client to get a "
+                      "sign-in address. The address works once and expires after one minute.",
                       answered, 401);
   }
   const std::string who = holder->who();
@@ -244,7 +245,8 @@ void PageDesk::Refuse(const std::string& who, const absl::Status& status, const 
 }
 
 void PageDesk::Hide(const std::string& who, const Answered& answered) {
-  ShowNotice(who, "Access denied", "You may not look at this cluster. `jettyfleet access test` shows what you may do.",
+  ShowNotice(who, "Access denied",
+             "You do not have permission to view this cluster. `jettyfleet access test` shows what you may do.",
              answered, 403);
 }
 

@@ -58,7 +58,7 @@ void AlertWatch::Update(const Operation& operation, const ClusterView& view, Ope
   input->alerts = input->are_alerts_unknown ? "Prometheus has not yet reported whether any alerts are firing" : "";
   input->stop_on = {};
   if (now - watch.began_at >= kAlertAnswerLifetime) {
-    input->stop_on.problem = QueryProblem(alerts, "stop_on", "it has not answered in time");
+    input->stop_on.problem = QueryProblem(alerts, "stop_on", "the query timed out");
   }
 }
 
@@ -100,7 +100,7 @@ StopOnAnswer AlertWatch::QueryStopOn(const v1::AlertsDescription& alerts, const 
       if (distinct.insert(series.identity).second) bytes += series.identity.size();
     }
     if (bytes > kMostSeriesBytes) {
-      return {.problem = QueryProblem(alerts, "stop_on", "it returns too many series; narrow the query")};
+      return {.problem = QueryProblem(alerts, "stop_on", "the query returns too many series; make it more specific")};
     }
   }
   return answer;

@@ -96,7 +96,7 @@ void CatchUpDesk::Step(const std::string& cluster) {
 void CatchUpDesk::Begin(const std::string& cluster, const HeldBackNode& node) {
   begin_(cluster, node, [this, cluster, name = node.node](const absl::Status& begun) {
     if (begun.ok()) return;
-    events_.Add(cluster, name, absl::StrCat("not brought up to date: ", begun.message()));
+    events_.Add(cluster, name, absl::StrCat("the node's release was not brought up to date: ", begun.message()));
   });
 }
 

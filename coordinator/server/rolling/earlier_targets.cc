@@ -34,7 +34,7 @@ absl::Status RecallEarlierTargets(NoteStore& notes, Registry* registry) {
   const std::string text = stored->has_value() ? **stored : DescribedTargets(*registry);
   // A coordinator has to start on a full disk too, so that it can undo. The next start tries again.
   if (const absl::Status written = stored->has_value() ? absl::OkStatus() : notes.Put(kNote, text); !written.ok()) {
-    LogWarning(absl::StrCat("the archive targets of earlier descriptions are not stored: ", written.message()));
+    LogWarning(absl::StrCat("the archive targets of earlier descriptions could not be stored: ", written.message()));
   }
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::pair<std::string, std::string> entry = absl::StrSplit(line, absl::MaxSplits(' ', 1));

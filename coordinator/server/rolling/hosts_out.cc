@@ -108,13 +108,14 @@ void HostsOut::RestoreRecord(const ClusterView& view, const HostView& node) {
   *restore->mutable_due_at() = record.due_at();
   *late.action.mutable_timeout() = ToProto(kRestoreRecordTimeout);
   const auto on_answer = [this, cluster = view.cluster, host = node.host](const v1::ActionResult& result) {
-    events_.Add(
-        cluster, host,
-        result.outcome() == v1::ActionResult::OUTCOME_DONE
-            ? absl::StrCat(host, " had lost its record of 'node out', and stays out until 'jettyfleet node back ", host,
-                           "'")
-            : absl::StrCat(host, " has lost its record of 'node out', which could not be restored (", result.message(),
-                           "); restart its agent to try again"));
+    events_.Add(cluster, host,
+                result.outcome() == v1::ActionResult::OUTCOME_DONE
+                    ? absl::StrCat(host,
+                                   " had lost its record of 'node out'. The record was restored, and the node stays "
+                                   "out of service until you run 'jettyfleet node back ",
+                                   host, "'")
+                    : absl::StrCat(host, " has lost its record of 'node out', which could not be restored (",
+                                   result.message(), "); restart its agent to try again"));
   };
   agents_.Ask(view.cluster, node.host, RecordLateAction(std::move(late), view, clock_.WallNow(), &journal_),
               kRestoreRecordTimeout, on_answer);
@@ -155,18 +156,20 @@ absl::Status HostsOut::TakeBalancerOut(const std::string& cluster, const v1::Tak
     return absl::NotFoundError(absl::StrCat("cluster ", cluster, " has no load balancer ", host));
   const absl::Duration duration = FromProto(request.duration());
   if (duration < absl::Minutes(1) || duration > kLongestOut)
-    return absl::InvalidArgumentError("--for must be 1m to 744h");
+    return absl::InvalidArgumentError("--for must be between 1m and 744h");
   if (absl::Status free = CheckNoOperationRuns(cluster); !free.ok()) return free;
   const ClusterView& view = *registry_.Find(cluster);
   if (!HasPartner(view, host)) {
-    return absl::FailedPreconditionError(absl::StrCat("without ", host, ", a resource of ", cluster,
-                                                      " would have no load balancer that is connected and in use; "
-                                                      "describe a second one, or return it to service first"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("without ", host, ", a resource of ", cluster,
+                     " would have no load balancer that is connected and in use; first add another load balancer to "
+                     "the description, or return one to service"));
   }
   if (GetsTestTraffic(view, view.load_balancers.at(host))) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "traffic.url leads to ", host,
-        ", so it still has clients; move the virtual IP address to the other load balancer, or change traffic.url"));
+    return absl::FailedPreconditionError(
+        absl::StrCat("traffic.url points to ", host,
+                     ", so that load balancer still receives client traffic; move the virtual IP address to the other "
+                     "load balancer, or change traffic.url"));
   }
   v1::MaintenanceFact record;
   record.set_phase(v1::MaintenanceFact::PHASE_TASK);

@@ -97,7 +97,8 @@ void InstallationKeeper::Trust(const std::string& cluster, const HostView& host)
   const std::string key = absl::StrCat(cluster, "/", host.host);
   trusted_[key] = host.installation_id;
   const absl::Status stored = notes_.Change({{kInstallationNotes + key, host.installation_id}});
-  if (!stored.ok()) LogWarning(absl::StrCat("the installation of ", key, " could not be stored: ", stored.message()));
+  if (!stored.ok())
+    LogWarning(absl::StrCat("the installation ID of ", key, " could not be stored: ", stored.message()));
 }
 
 bool InstallationKeeper::MayAct(const std::string& cluster, const Node& node) const {
@@ -123,7 +124,7 @@ bool InstallationKeeper::HandleReinstalled(const ClusterView& view, const HostVi
               if (same.ok()) node->verified[release.resource] = id;
               events_.Add(cluster, release.node,
                           absl::StrCat(release.node, " was reinstalled, and runs ", release.resource, ": ",
-                                       same.ok() ? "its release is the right one" : same.message()));
+                                       same.ok() ? "the node has the correct release" : same.message()));
               OnChanged(cluster);
             });
     return true;
@@ -145,8 +146,8 @@ bool InstallationKeeper::HandleAbsence(const ClusterView& view, const v1::Cluste
     if (FindReleaseRule(*DcView(view), mark)->allowed_size() != 1) continue;
     // One mark is enough to keep the instance off. A catch-up then leaves alone what a person has configured meanwhile.
     if (MayAct(view.cluster, *node) && (is_out || clock_.WallNow() - node->gone_since >= kLongerThanAReboot)) {
-      RemoveMarks(view, ReleaseOfParts(member.name(), resource.name(), {parts.front()}), "may return with another disk",
-                  node);
+      RemoveMarks(view, ReleaseOfParts(member.name(), resource.name(), {parts.front()}),
+                  "is offline and may come back with a different disk", node);
     }
     return true;
   }
@@ -178,10 +179,11 @@ void InstallationKeeper::RemoveMarks(const ClusterView& view, const HeldBackNode
     agents_.ObserveCluster(cluster, host);
     events_.Add(
         cluster, release.node,
-        absl::StrCat(
-            release.node, " ", why,
-            is_done ? absl::StrCat(", so ", release.resource, " will not start there until its release is verified")
-                    : absl::StrCat(", but its release mark could not be removed: ", result.message())));
+        absl::StrCat(release.node, " ", why,
+                     is_done ? absl::StrCat(", so ", release.resource,
+                                            " will not start on that node until the installed release is verified")
+                             : absl::StrCat(", but the node attribute that records its release could not be removed: ",
+                                            result.message())));
   };
   node->is_busy =
       agents_.Ask(view.cluster, dc.host, RecordLateAction(std::move(late), view, clock_.WallNow(), &journal_),

@@ -18,7 +18,8 @@ v1::Action RecordLateAction(LateAction late, const ClusterView& view, absl::Time
   reach.Undo(late.host, "", absl::StrCat(book.id, "/", late.subject), late.action, FromProto(late.action.timeout()));
   Decision decision = reach.Take();
   if (const absl::Status written = journal->Append(&decision.records, RecordUse::kUndo); !written.ok()) {
-    LogWarning(absl::StrCat("an action on ", late.subject, " is not in the journal: ", written.message()));
+    LogWarning(
+        absl::StrCat("an action on ", late.subject, " could not be recorded in the journal: ", written.message()));
   }
   return decision.actions.front().action;
 }

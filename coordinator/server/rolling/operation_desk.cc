@@ -93,7 +93,8 @@ struct OperationDesk::Running final : Dispatcher {
       const absl::Status started = its->Start(WithUrlLogin(traffic, desk.registry_.Find(cluster)->url_logins));
       if (!started.ok()) {
         // The engine sees that no traffic runs and says so in its report.
-        LogWarning(absl::StrCat("no traffic probe of ", resource.name(), ": ", std::string(started.message())));
+        LogWarning(
+            absl::StrCat("cannot start test traffic for ", resource.name(), ": ", std::string(started.message())));
         its.reset();
       }
     }
@@ -175,10 +176,10 @@ absl::Status OperationDesk::Resume(const std::string& coordinator_uuid, uint64_t
     auto running = std::make_unique<Running>(*this, *std::move(claim));
     if (const absl::Status resumed = running->runner.Resume(records, coordinator_uuid, epoch); !resumed.ok()) {
       // One operation's records must not keep the coordinator from serving all clusters.
-      set_aside_[cluster] =
-          absl::StrCat("operation ", records.front().operation_id(),
-                       " was set aside, because it cannot be resumed: ", resumed.message(),
-                       ". Its leases expire by themselves, or at once with 'jettyfleet restore CLUSTER --why TEXT'");
+      set_aside_[cluster] = absl::StrCat(
+          "operation ", records.front().operation_id(),
+          " was set aside, because it cannot be resumed: ", resumed.message(),
+          ". Its leases expire automatically; to end them now, run 'jettyfleet restore CLUSTER --why TEXT'");
       LogError(set_aside_[cluster]);
       continue;
     }
@@ -246,7 +247,7 @@ absl::Status OperationDesk::Start(v1::DrillSpec spec, std::string* operation_id)
     const bool may_be = dc == nullptr || FindMember(dc->report.cluster().nodes(), node) != nullptr;
     if (!view.nodes.contains(node) && !may_be && spec.rollout().rolls_back().empty()) {
       return absl::InvalidArgumentError(absl::StrCat(
-          "cluster ", spec.cluster(), " has no node ", node, " with an agent; it has ",
+          "cluster ", spec.cluster(), " has no node ", node, " with an agent; nodes with an agent: ",
           absl::StrJoin(view.nodes, ", ", [](std::string* out, const auto& entry) { out->append(entry.first); })));
     }
   }
@@ -469,7 +470,7 @@ v1::DurationEstimate OperationDesk::Estimate(const v1::DrillSpec& spec, const Pl
     if (DoSameWork(record.operation_began().spec(), spec)) candidates.push_back(record.operation_id());
     return candidates.size() < kCandidatesForEstimate;
   });
-  if (!read.ok()) LogWarning(absl::StrCat("cannot read earlier operations for an estimate: ", read.message()));
+  if (!read.ok()) LogWarning(absl::StrCat("cannot read earlier operations to estimate the duration: ", read.message()));
   std::vector<Operation> earlier;
   for (const std::string& id : candidates) {
     Operation operation;

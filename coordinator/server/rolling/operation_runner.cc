@@ -183,7 +183,7 @@ absl::Status OperationRunner::Step(const ClusterView& view, const OperationInput
     return invariants;
   }
   return absl::InternalError(
-      absl::StrCat("operation ", operation_.id, " decided ", kMostDecisionsPerStep,
+      absl::StrCat("operation ", operation_.id, " ran its decision loop ", kMostDecisionsPerStep,
                    " times without finishing; this is a bug in jettyfleet. Its leases will expire"));
 }
 

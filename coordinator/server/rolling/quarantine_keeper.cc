@@ -382,7 +382,8 @@ void QuarantineKeeper::DisableServers(const ClusterView& view, const HostView& n
     const auto on_answer = [this, count_answer, cluster = view.cluster, name = server.Name(),
                             host = node.host](const v1::ActionResult& result) {
       if (result.outcome() != v1::ActionResult::OUTCOME_DONE) {
-        events_.Add(cluster, host, absl::StrCat(name, " could not be held back for a smoke test: ", result.message()));
+        events_.Add(cluster, host,
+                    absl::StrCat(name, " could not be kept out of rotation for a smoke test: ", result.message()));
       }
       count_answer();
     };

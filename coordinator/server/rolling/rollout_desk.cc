@@ -332,7 +332,7 @@ void RolloutDesk::VerifyOrReplace(const std::string& cluster, const HeldBackNode
       archives_.Release(holder);
       if (!differs) return done(status);
       done(absl::FailedPreconditionError(
-          absl::StrCat("it has another release; ",
+          absl::StrCat("the node has a different release; ",
                        status.ok() ? id + " replaces it" : "no rollout could start: ", status.message())));
     });
   });
@@ -343,7 +343,7 @@ void RolloutDesk::ResolveCatchUp(const std::string& cluster, const HeldBackNode&
   v1::DrillSpec spec = CatchUpSpec(node);
   spec.set_cluster(cluster);
   spec.set_who("jettyfleet");
-  spec.set_why(absl::StrCat(node.node, " may not serve: it has ",
+  spec.set_why(absl::StrCat(node.node, " is not allowed to serve: it has ",
                             node.has.empty() ? "an unknown release" : absl::StrCat("release ", node.has)));
   const v1::ResourceDescription* const resource = FindResource(*registry_.Find(cluster), node.resource);
   if (resource != nullptr) FillKindsOfTargets(operations_, *resource, &spec);
@@ -424,7 +424,7 @@ void RolloutDesk::FollowUp(const Operation& ended) {
   spec.set_why(absl::StrCat("rollout ", ended.id, " failed: ", ended.end->reason()));
   const absl::Status begun = operations_.StartFollowing(spec, FollowingRollbackId(ended.id));
   if (begun.ok()) return;
-  LogError(absl::StrCat("rollout ", ended.id, " is not rolled back: ", begun.message(),
+  LogError(absl::StrCat("rollout ", ended.id, " could not be rolled back: ", begun.message(),
                         "; run 'jettyfleet rollout rollback ", ended.id, "'"));
 }
 

@@ -94,9 +94,9 @@ void StrayDesk::Remove(const v1::CibEntryFact& entry, const std::string& operati
   removals_[key] = {agents_.Ask(view.cluster, host, action, kRemovalPatience, answered), now};
   if (IsAddressBanOf(entry, operation) && EndOf(FollowingRollbackId(operation)) != absl::InfiniteFuture()) return;
   events_.Add(view.cluster, host,
-              absl::StrCat("the CIB holds ", entry.id(), " of operation ", operation,
-                           ", which has ended; jettyfleet removes it. A pcs command may have written back an older "
-                           "copy of the configuration"));
+              absl::StrCat("the CIB still contains entry ", entry.id(), " of operation ", operation,
+                           ", which has ended; jettyfleet is removing the entry. A pcs command may have written back "
+                           "an older copy of the configuration"));
 }
 
 absl::Time StrayDesk::EndOf(const std::string& operation) const {

@@ -23,7 +23,7 @@ std::string ErrorOf(const v1::ActionResult& result) {
 }  // namespace
 
 void MarkNotTried(v1::PlanRolloutResponse* response) {
-  constexpr char kNotTried[] = "not tried: needs an operator who may start this rollout";
+  constexpr char kNotTried[] = "not tried: requires permission to start this rollout";
   const std::vector<v1::RolloutPart> parts = PartsOf(response->spec().rollout());
   const bool compares =
       std::any_of(parts.begin(), parts.end(), [](const v1::RolloutPart& part) { return IsConfigurationPart(part); });

@@ -200,8 +200,9 @@ void ScheduleDesk::OnAnswer(const std::string& opens, const absl::StatusOr<std::
   if (!comes_again && !answer->empty()) return;
   for (auto& [name, cluster] : clusters_) {
     for (const std::string& schedule : cluster.scheduler.OnCalendar(opens, comes_again)) {
-      hands_.note(name, absl::StrCat("schedule ", schedule, " will not open again: '", opens,
-                                     "' has no later time; change 'opens' in the description, or remove the schedule"));
+      hands_.note(name,
+                  absl::StrCat("schedule ", schedule, " will not open again: '", opens,
+                               "' matches no future time; change 'opens' in the description, or remove the schedule"));
     }
     Keep(name, &cluster);
   }
@@ -337,7 +338,8 @@ absl::StatusOr<std::vector<OpeningTime>> AskCalendar(const std::string& opens, a
   const CommandOutput answer = RunCommand(CalendarCommand(event, absl::ToCivilSecond(after, event.zone), kTimesAtOnce),
                                           kLongestAnswer, kMostPrinted, {.text = "", .environment = {"TZ=UTC"}});
   if (!answer.status.ok()) {
-    return absl::UnavailableError(absl::StrCat("the next times of schedules are unknown: ", answer.status.message()));
+    return absl::UnavailableError(
+        absl::StrCat("cannot determine when the schedules next run: ", answer.status.message()));
   }
   if (answer.exit_code != 0) return absl::InvalidArgumentError(NoCalendarEvent(opens));
   const auto times = ParseCalendarAnswer(answer.out);

@@ -33,7 +33,7 @@ absl::Status StandbyDesk::Open() {
   const auto stored = notes_.Get("takeover");
   if (!stored.ok()) return stored.status();
   if (!takeover_.ParseFromString(stored->value_or(""))) {
-    return absl::DataLossError("journal: its last takeover cannot be read");
+    return absl::DataLossError("journal: the record of the last takeover cannot be read");
   }
   if (!under_way() || takeover_.from() == own_.host) return absl::OkStatus();
   takeover_.set_to(own_.host);
@@ -94,12 +94,13 @@ v1::StandbyHost StandbyDesk::Judge(const Heard& heard, absl::Time now) const {
   *standby.mutable_reported_at() = ToProto(heard.at);
   standby.set_ready(v1::ANSWER_NO);
   if (now - heard.at > kFresh) {
-    standby.set_why_not("it no longer reports; run 'systemctl status jettyfleet-standby' there");
+    standby.set_why_not("it no longer reports; run 'systemctl status jettyfleet-standby' on that host");
   } else if (heard.report.takes_over() == v1::ANSWER_NO || heard.report.in_sync() == v1::ANSWER_NO) {
     standby.set_why_not(heard.report.why());
   } else if (strverscmp(heard.report.version().c_str(), kOldestReaderOfJournal) < 0) {
-    standby.set_why_not(absl::StrCat("it has version ", heard.report.version(), ", and the journal was written by ",
-                                     own_.version, "; upgrade it"));
+    standby.set_why_not(absl::StrCat("it has version ", heard.report.version(),
+                                     ", but the journal was written by version ", own_.version,
+                                     "; upgrade jettyfleet on that host"));
   } else if (heard.report.takes_over() != v1::ANSWER_YES) {
     standby.set_ready(v1::ANSWER_UNSPECIFIED);
     standby.set_why_not(heard.report.why());
@@ -175,10 +176,11 @@ std::string StandbyDesk::Trouble() const {
   if (!own_.has_standby || clock_.WallNow() - ready_at_ < kMayBeAlone) return "";
   std::vector<std::string> why_not;
   for (const v1::StandbyHost& standby : Standbys()) why_not.push_back(WhyNot(standby));
-  return absl::StrCat("host has no working standby",
-                      why_not.empty() ? ": none reports that it could take over; run 'systemctl status "
-                                        "jettyfleet-standby' on the other host"
-                                      : absl::StrCat(": ", absl::StrJoin(why_not, "; ")));
+  return absl::StrCat(
+      "host has no working standby",
+      why_not.empty()
+          ? ": no other host reports that it can take over; run 'systemctl status jettyfleet-standby' on the other host"
+          : absl::StrCat(": ", absl::StrJoin(why_not, "; ")));
 }
 
 }  // namespace jettyfleet

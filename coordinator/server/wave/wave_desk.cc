@@ -42,7 +42,7 @@ bool WantsBack(const v1::FleetOperation& operation) {
 v1::FleetOperation AsStopped(v1::FleetOperation operation, absl::Time now) {
   operation.set_state(v1::OPERATION_STATE_ABORTED);
   operation.set_reason(absl::StrCat(operation.paused_by(), "; 'jettyfleet rollout resume ", operation.id(),
-                                    "' retries the refused clusters"));
+                                    "' retries the clusters on which the rollout was refused"));
   *operation.mutable_ended_at() = ToProto(now);
   return operation;
 }
@@ -76,7 +76,7 @@ absl::Status WaveDesk::Resume() {
     if (!looked.ok()) return looked;
     std::vector<std::string> contents = ContentsOf(run.operation().spec().operation().rollout());
     if (!contents.empty()) hands_.hold(head.id(), std::move(contents));
-    LogInfo(absl::StrCat("operation ", head.id(), " through the fleet resumes"));
+    LogInfo(absl::StrCat("operation ", head.id(), " (multi-cluster) resumed"));
   }
   return absl::OkStatus();
 }
@@ -160,7 +160,7 @@ void WaveDesk::Keep(FleetRun* run) {
 
 void WaveDesk::Finish(const v1::FleetOperation& ended) {
   hands_.let_go(ended.id());
-  hands_.note(absl::StrCat(Noun(ended), " ", ended.id(), " through the fleet ",
+  hands_.note(absl::StrCat(Noun(ended), " ", ended.id(), " (multi-cluster) ",
                            ended.state() == v1::OPERATION_STATE_PASSED    ? "passed"
                            : ended.state() == v1::OPERATION_STATE_ABORTED ? "was stopped: "
                                                                           : "failed: ",
@@ -173,7 +173,7 @@ void WaveDesk::TakeBack(const v1::FleetOperation& ended) {
   const v1::FleetOperation back = TakingBack(ended, ended.id() + kBack, clock_.WallNow());
   if (back.parts().empty()) return;
   if (const absl::Status begun = Begin(back); !begun.ok()) {
-    LogError(absl::StrCat("rollout ", ended.id(), " is not rolled back: ", begun.message(),
+    LogError(absl::StrCat("rollout ", ended.id(), " could not be rolled back: ", begun.message(),
                           "; run 'jettyfleet rollout rollback ", ended.id(), "'"));
   }
 }
@@ -205,7 +205,7 @@ absl::StatusOr<v1::FleetOperation> WaveDesk::Arrange(const v1::FleetSpec& spec,
   }
   if (clusters.empty()) {
     return absl::NotFoundError(absl::StrCat(
-        spec.selector().empty() ? "no cluster is described"
+        spec.selector().empty() ? "no cluster has a stored description"
                                 : absl::StrCat("no described cluster has labels that match ", spec.selector()),
         "; 'jettyfleet clusters' shows all clusters"));
   }
@@ -277,7 +277,7 @@ void WaveDesk::Start(const v1::FleetSpec& spec, std::string* id, Done done) {
 absl::Status WaveDesk::Begin(const v1::FleetOperation& operation) {
   if (const absl::Status stored = store_.Begin(operation); !stored.ok()) return stored;
   const v1::DrillSpec& spec = operation.spec().operation();
-  hands_.note(absl::StrCat(Noun(operation), " ", operation.id(), " through the fleet begins, by ", spec.who(),
+  hands_.note(absl::StrCat(Noun(operation), " ", operation.id(), " (multi-cluster) started by ", spec.who(),
                            spec.why().empty() ? "" : ": ", spec.why(), " (", operation.parts_size(), " clusters, ",
                            operation.waves(), " waves)"));
   hands_.tell(operation);
@@ -363,7 +363,7 @@ absl::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const s
   }
   v1::FleetOperation operation = TakingBack(rollout, NewOperationId("fr", clock_.WallNow()), clock_.WallNow());
   if (operation.parts().empty()) {
-    return refused(rollout.id(), " has reached no cluster, so there is nothing to roll back");
+    return refused(rollout.id(), " has not started on any cluster, so there is nothing to roll back");
   }
   operation.mutable_spec()->mutable_operation()->set_who(who);
   operation.mutable_spec()->mutable_operation()->set_why(request.why());

@@ -38,7 +38,7 @@ void YearDesk::Start() {
   absl::StatusOr<std::vector<KeptOperation>> kept = history_.Operations();
   const auto until = notes_.GetInt(kUntil);
   if (!kept.ok() || !until.ok()) {
-    return LogWarning(absl::StrCat("the yearly report may lack operations: ",
+    return LogWarning(absl::StrCat("operations may be missing from the yearly report: ",
                                    (kept.ok() ? until.status() : kept.status()).message()));
   }
   const auto last = static_cast<uint64_t>(until->value_or(0));
@@ -70,7 +70,7 @@ void YearDesk::CatchUp(std::shared_ptr<std::vector<KeptOperation>> operations, s
 void YearDesk::OnEnded(const std::string& id) {
   // What fails now is made up for by the next Start.
   if (const absl::Status kept = Summarise(id); !kept.ok()) {
-    LogWarning(absl::StrCat("the yearly report lacks ", id, " until tomorrow: ", kept.message()));
+    LogWarning(absl::StrCat("the yearly report will not include ", id, " until tomorrow: ", kept.message()));
   }
 }
 
@@ -128,7 +128,7 @@ void YearDesk::Read(const v1::ReadYearRequest& request, const std::shared_ptr<St
     v1::UnknownPeriod* const before = report.add_unknown();
     *before->mutable_since() = report.since();
     *before->mutable_until() = ToProto(std::min(*known, until));
-    before->set_why("the coordinator has no records of that time");
+    before->set_why("the coordinator has no records for that period");
   }
   for (const v1::UnknownPeriod& gap : *gaps) {
     if (FromProto(gap.since()) < until && FromProto(gap.until()) > since) *report.add_unknown() = gap;

@@ -100,7 +100,7 @@ TEST(AccessFileTest, WhatIsWrongIsNamedWithItsPlace) {
       {"rules:\n  - {who: [a], may: [look]}\nothers: everything\n", "by-role, look, nothing"},
       {"groups: [{name: a, members: [b]}, {name: a, members: [c]}]\nrules: [{who: [a], may: [look]}]\n",
        "another group"},
-      {"groups: [{name: web-team, members: [b]}]\nrules: [{who: [web_team], may: [look]}]\n", "used by no rule"},
+      {"groups: [{name: web-team, members: [b]}]\nrules: [{who: [web_team], may: [look]}]\n", "not used by any rule"},
       {"groups: [{name: web, members: [alice bob]}]\nrules: [{who: [web], may: [look]}]\n", "commas separate names"},
       {"rules: [{who: [alice@example.com], may: [look]}]\n", "not a group or the name of a certificate"},
       {"rules: [{who: ['*'], may: [look]}]\n", "access.yaml:1:"},
@@ -172,7 +172,7 @@ TEST_F(FollowedFileTest, RulesThatAnEarlierVersionAcceptedStayInForce) {
   Write(text);
   AccessFile file(path_);
   file.Remember(text);
-  EXPECT_THAT(std::string(file.Look().problem.message()), HasSubstr("used by no rule"));
+  EXPECT_THAT(std::string(file.Look().problem.message()), HasSubstr("not used by any rule"));
   EXPECT_TRUE(file.May(Operator("alice"), {Right::kDrill, &blue_, {}}));
   EXPECT_FALSE(file.May(Operator("bob"), {Right::kLook, &blue_, {}}));
 }

@@ -242,10 +242,10 @@ TEST_F(ArchiveDeskTest, TwoPushesOfOneVersion) {
 TEST_F(ArchiveDeskTest, MoreThanAnnounced) {
   const auto push = store_->Begin(HeaderOf("1", SmallZip()));
   ASSERT_TRUE(push.ok());
-  EXPECT_CODE(store_->Write(*push, SmallZip() + "x"), kInvalidArgument, "more content than the");
+  EXPECT_CODE(store_->Write(*push, SmallZip() + "x"), kInvalidArgument, "the upload is larger than the");
   const auto large = store_->Begin(HeaderOf("1", zip_));
   ASSERT_TRUE(large.ok());
-  EXPECT_CODE(store_->Write(*large, std::string(kArchiveChunkBytes + 1, 'x')), kInvalidArgument, "at most 1048576");
+  EXPECT_CODE(store_->Write(*large, std::string(kArchiveChunkBytes + 1, 'x')), kInvalidArgument, "limit of 1048576");
 }
 
 TEST_F(ArchiveDeskTest, ANearlyFullDiskIsRefusedBeforehand) {

@@ -209,7 +209,7 @@ TEST_F(RestoreBackupTest, BadBackups) {
   ExpectRefused(absl::StatusCode::kDataLoss, "record 2 is damaged");
   std::ofstream(backup_, std::ios::binary) << good;
   run("DELETE FROM identity");
-  ExpectRefused(absl::StatusCode::kDataLoss, "no identity");
+  ExpectRefused(absl::StatusCode::kDataLoss, "lacks the coordinator's identity");
   std::filesystem::remove(backup_);
   ExpectRefused(absl::StatusCode::kNotFound, backup_ + ": cannot be opened");
   std::filesystem::create_directory(backup_);

@@ -72,7 +72,7 @@ TEST(HasQuorum, IsWhatNodesSayThatAreHeard) {
   view.nodes["b"].connected = false;
   EXPECT_EQ(quorum(view), v1::ANSWER_YES) << "of the DC itself nothing is heard";
   EXPECT_THAT(QuorumWithoutDc(view, absl::InfinitePast()),
-              testing::StartsWith("the connected nodes have it, but no DC with quorum can be reached"));
+              testing::StartsWith("the connected nodes have quorum, but no DC with quorum can be reached"));
   EXPECT_EQ(HasQuorum(view, absl::Now()), v1::ANSWER_UNSPECIFIED) << "heard too long ago";
   view.nodes["a"].report.mutable_cluster()->Clear();
   view.nodes["a"].report.mutable_cluster()->set_error("crm_mon: half an answer");

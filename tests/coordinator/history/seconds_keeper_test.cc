@@ -92,7 +92,8 @@ TEST_F(SecondsKeeperTest, AFailureIsSaidOnce) {
   keeper_.KeepLast("d-1", probe_);
   keeper_.KeepLast("d-1", probe_);
   const std::string said = testing::internal::GetCapturedStderr();
-  EXPECT_THAT(said, testing::HasSubstr("operation d-1: its traffic per second could not be stored: disk full"));
+  EXPECT_THAT(said,
+              testing::HasSubstr("operation d-1: the per-second traffic statistics could not be stored: disk full"));
   EXPECT_EQ(std::count(said.begin(), said.end(), '\n'), 1);
 }
 

@@ -89,7 +89,7 @@ TEST_P(FullDiskTest, OrdinaryRecordsAreRefusedAndUndoGoesOn) {
   EXPECT_EQ(full.code(), absl::StatusCode::kResourceExhausted);
   EXPECT_EQ(std::string(full.message()),
             "journal " + (directory_ / "journal.db") +
-                ": disk full: free space or move it; changes can still be undone");
+                ": disk full: free up space or move the journal; changes can still be undone");
   EXPECT_TRUE(HasReserve()) << "an ordinary record must not use it";
   EXPECT_EQ(journal_->LastSequence(), ordinary_);
 
@@ -140,7 +140,7 @@ TEST_P(FullDiskTest, ADiskTooSmallFromTheStartIsOneLine) {
   disk_bytes = 8 << 10;
   const auto journal = SqliteJournal::Open(directory_.path());
   EXPECT_EQ(journal.status().code(), absl::StatusCode::kResourceExhausted);
-  EXPECT_THAT(std::string(journal.status().message()), EndsWith("disk full: free space or move it"));
+  EXPECT_THAT(std::string(journal.status().message()), EndsWith("disk full: free up space or move the journal"));
 }
 
 INSTANTIATE_TEST_SUITE_P(Errors, FullDiskTest, testing::Values(ENOSPC, EDQUOT, EFBIG));

@@ -133,7 +133,8 @@ TEST_F(SqliteHistoryStoreTest, DamagedSecondsAreReported) {
   ASSERT_TRUE(journal_->database().Execute("UPDATE seconds SET payload = x'0a00'").ok());
   const auto found = store().FindSeconds("d-1");
   EXPECT_EQ(found.status().code(), absl::StatusCode::kDataLoss);
-  EXPECT_THAT(std::string(found.status().message()), HasSubstr("d-1 per second is damaged"));
+  EXPECT_THAT(std::string(found.status().message()),
+              HasSubstr("per-second traffic record of operation d-1 is damaged"));
 }
 
 TEST_F(SqliteHistoryStoreTest, RemovedWithItsSeconds) {

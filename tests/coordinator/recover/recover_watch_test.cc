@@ -226,7 +226,7 @@ TEST_F(RecoverWatchTest, NotTooOften) {
   const RecoverWatch::Todo soon = AfterALook();
   EXPECT_FALSE(soon.tell.has_value());
   ASSERT_EQ(soon.say.size(), 1u);
-  EXPECT_THAT(soon.say[0], HasSubstr("web on node-01 has failed again; Pacemaker's own monitor will find it"));
+  EXPECT_THAT(soon.say[0], HasSubstr("web on node-01 has failed again; detection is left to Pacemaker's own monitor"));
   int told = 1;
   for (uint32_t pid = 102; pid < 112; ++pid) {
     Runs(kNode, pid);
@@ -273,7 +273,7 @@ TEST_F(RecoverWatchTest, AFrozenUnitIsToldOnceAfterItsFailedProbes) {
   EXPECT_EQ(then.tell->primitive, "web");
   EXPECT_EQ(then.tell->node, kNode);
   EXPECT_EQ(then.tell->what,
-            "unit jetty9.service is active and does not serve: no HTTP answer on port 8080 (no answer within 2s), 3 "
+            "unit jetty9.service is active but not serving: no HTTP answer on port 8080 (no answer within 2s), 3 "
             "probes in a row");
   EXPECT_FALSE(Step().again) << "once for each failure";
   EXPECT_FALSE(AfterProbes(40).tell.has_value());
@@ -288,8 +288,7 @@ TEST_F(RecoverWatchTest, ALostPortIsToldLikewise) {
   Port()->set_bound_by_unit(v1::ANSWER_NO);
   const RecoverWatch::Todo todo = AfterProbes(1);
   ASSERT_TRUE(todo.tell.has_value());
-  EXPECT_EQ(todo.tell->what,
-            "unit jetty9.service is active and does not serve: nothing listens on port 8080, 1 probe");
+  EXPECT_EQ(todo.tell->what, "unit jetty9.service is active but not serving: nothing listens on port 8080, 1 probe");
 }
 
 TEST_F(RecoverWatchTest, SilenceThatIsExplainedIsCountedAgain) {
@@ -445,7 +444,7 @@ TEST_F(RecoverWatchTest, SilenceIsNotToldTooOftenEither) {
   const RecoverWatch::Todo soon = AfterProbes(1);
   EXPECT_FALSE(soon.tell.has_value());
   ASSERT_EQ(soon.say.size(), 1u);
-  EXPECT_THAT(soon.say[0], HasSubstr("web on node-01 is active and does not serve: no HTTP answer on port 8080"));
+  EXPECT_THAT(soon.say[0], HasSubstr("web on node-01 is active but not serving: no HTTP answer on port 8080"));
   EXPECT_THAT(soon.say[0],
               HasSubstr("Pacemaker will be notified later, because Pacemaker has already been notified of 1 failures"));
   Step(absl::Seconds(11));

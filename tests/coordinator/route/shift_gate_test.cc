@@ -47,7 +47,7 @@ TEST(ShiftGateTest, WhatIsAskedFor) {
          ServerOn(view, "lb-01", "node-01").set_status("DOWN");
          ServerOn(view, "lb-02", "node-02").set_status("DOWN");
        },
-       absl::StatusCode::kFailedPrecondition, "nothing to shift from"},
+       absl::StatusCode::kFailedPrecondition, "no node to shift traffic from"},
       {"not seen", [](ClusterView* view, ShiftOrder*) { view->load_balancers.at("lb-02").connected = false; },
        absl::StatusCode::kFailedPrecondition, "lb-02 app/node-03 was not observed"},
       {"an unknown node", [](ClusterView*, ShiftOrder* order) { order->nodes = {"node-09"}; },
@@ -125,7 +125,7 @@ TEST(ShiftGateTest, WhatBecameOfASession) {
   EXPECT_THAT(WhyNotKept(bad, true), HasSubstr("lost 1"));
   bad = good;
   bad.counted = 3;
-  EXPECT_THAT(WhyNotKept(bad, true), HasSubstr("counter is missing in 1 of 4"));
+  EXPECT_THAT(WhyNotKept(bad, true), HasSubstr("counter is missing from 1 of 4"));
   bad = good;
   bad.failures = 1;
   EXPECT_THAT(WhyNotKept(bad, true), HasSubstr("1 of 4 requests failed"));

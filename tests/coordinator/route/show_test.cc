@@ -146,7 +146,7 @@ TEST(ShowRouteTest, WhatDisagreesAndWhatDoesNot) {
          view->description.clear_addresses();
          on_both(view, "node-01", [](auto* fact) { fact->set_address("192.0.2.1"); });
        },
-       v1::ANSWER_UNSPECIFIED, "add to the description: addresses: {node-01: 192.0.2.1}"},
+       v1::ANSWER_UNSPECIFIED, "add this to the description: addresses: {node-01: 192.0.2.1}"},
       {"an address that is passed on, as described",
        [&](ClusterView* view) {
          TellAddresses(view);

@@ -100,7 +100,8 @@ TEST_F(ScheduleDeskTest, ListsWhatTheCalendarSaysAndKeepsAPauseOverARestart) {
     EXPECT_TRUE(desk_.Pause(pause, "operator ada").ok());
     pause.set_cluster("blue");
     pause.set_schedule("weekly");
-    EXPECT_THAT(desk_.Pause(pause, "operator ada").message(), HasSubstr("no schedule weekly; described: daily"));
+    EXPECT_THAT(desk_.Pause(pause, "operator ada").message(),
+                HasSubstr("no schedule weekly; schedules in the description: daily"));
   });
   EXPECT_THAT(events_, testing::ElementsAre(": all schedules are paused by operator ada: audit"));
   ScheduleDesk next({core_, registry_, clock_}, aside_, notes_, 1,

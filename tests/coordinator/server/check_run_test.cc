@@ -175,7 +175,8 @@ TEST_F(CheckRunTest, ANodeThatIsNotConnectedOrDoesNotAnswerIsUnknown) {
   EXPECT_EQ(hosts.at("node-01").inspection.status().message(), "its agent is not connected");
   EXPECT_EQ(hosts.at("node-03").inspection.status().message(), "the agent on node-03 did not answer in time");
   EXPECT_TRUE(hosts.at("node-02").inspection.ok());
-  EXPECT_EQ(hosts.at("node-02").sightings.status().message(), "no other node left a marker");
+  EXPECT_EQ(hosts.at("node-02").sightings.status().message(),
+            "no other node wrote a marker file for the shared-directory test");
   EXPECT_TRUE(run->gathered());
   EXPECT_THAT(Told("node-02"), ElementsAre("inspect", "remove"));
   EXPECT_THAT(Told("node-03"), ElementsAre("inspect", "remove")) << "it may have left one all the same";

@@ -142,7 +142,7 @@ TEST_F(ReplacedHostsTest, OneOfTwoBalancersMayBeOut) {
     view().load_balancers["lb-02"].host = "lb-02";
     EXPECT_THAT(take_out("lb-01"), HasSubstr("would have no load balancer"));
     view().description.mutable_traffic()->set_url("http://lb-02/");
-    EXPECT_THAT(take_out("lb-02"), HasSubstr("it still has clients"));
+    EXPECT_THAT(take_out("lb-02"), HasSubstr("that load balancer still receives client traffic"));
     view().description.clear_traffic();
     EXPECT_EQ(take_out("lb-02"), "");
     EXPECT_EQ(ServersOf(view(), "node-01").size(), 1);

@@ -118,9 +118,11 @@ TEST_F(StrayDeskTest, WhatAnEndedOperationLeftIsRemovedOnceAndTold) {
   EXPECT_EQ(sent_[1].release_lock().holder(), "uuid-1");
   EXPECT_EQ(sent_[1].operation_id(), "d-0") << "the agent releases no other operation's";
   EXPECT_EQ(sent_[1].epoch(), 7u);
-  EXPECT_THAT(Told(),
-              ElementsAre(HasSubstr("node-02: the CIB holds jettyfleet-d-0-node-03 of operation d-0, which has ended"),
-                          HasSubstr("the CIB holds jettyfleet-lock of operation d-0")));
+  EXPECT_THAT(
+      Told(),
+      ElementsAre(
+          HasSubstr("node-02: the CIB still contains entry jettyfleet-d-0-node-03 of operation d-0, which has ended"),
+          HasSubstr("the CIB still contains entry jettyfleet-lock of operation d-0")));
 }
 
 TEST_F(StrayDeskTest, AnAppliesLockTooAndWhileAnotherOperationRuns) {

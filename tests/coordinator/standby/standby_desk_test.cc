@@ -116,7 +116,7 @@ TEST_F(StandbyDeskTest, WhoCouldNotTakeOverIsNotAskedTo) {
   v1::StandbyReport report = Report("ops-02");
   report.set_version("0.1.0");
   IsToTakeOver(*desk, report);
-  EXPECT_THAT(Refusal(*desk), HasSubstr("ops-02: it has version 0.1.0, and the journal was written by 0.10.0"));
+  EXPECT_THAT(Refusal(*desk), HasSubstr("ops-02: it has version 0.1.0, but the journal was written by version 0.10.0"));
   report = Report("ops-02");
   report.set_in_sync(v1::ANSWER_NO);
   report.set_why("its disk is old");
@@ -136,7 +136,7 @@ TEST_F(StandbyDeskTest, BeingAloneIsTroubleOnceTheOtherHostHadTimeToBoot) {
   clock_.Advance(absl::Minutes(4));
   EXPECT_EQ(desk->Trouble(), "");
   clock_.Advance(absl::Minutes(2));
-  EXPECT_THAT(desk->Trouble(), HasSubstr("none reports that it could take over"));
+  EXPECT_THAT(desk->Trouble(), HasSubstr("no other host reports that it can take over"));
   IsToTakeOver(*desk, Report("ops-02"));
   desk->Start();
   EXPECT_EQ(desk->Trouble(), "");

@@ -131,7 +131,7 @@ TEST_F(FleetRunTest, OnlyWhatSpeaksAgainstTheReleaseHasItTakenBack) {
     EXPECT_THAT(Step(), IsEmpty());
     EXPECT_EQ(run_->operation().state(), v1::OPERATION_STATE_PAUSED);
     EXPECT_FALSE(run_->operation().stopped_at_failures());
-    EXPECT_THAT(run_->operation().paused_by(), HasSubstr("refused or aborted on b, which is not the archive's fault"));
+    EXPECT_THAT(run_->operation().paused_by(), HasSubstr("refused or aborted on b; the archive was not the cause"));
     EXPECT_TRUE(run_->TakeCall());
     Step();
     EXPECT_FALSE(run_->TakeCall()) << "people are told once";
