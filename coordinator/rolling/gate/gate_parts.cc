@@ -86,7 +86,7 @@ void GateParts::JudgeCib() {
                           "; remove it with 'jettyfleet restore ", view_.cluster, "'"));
     }
   }
-  if (!locked) Refuse("the CIB does not hold this operation's lock");
+  if (!locked) Refuse("the CIB does not contain this operation's lock");
 }
 
 void GateParts::WaitForRest() {

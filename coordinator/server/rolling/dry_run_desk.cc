@@ -94,7 +94,7 @@ bool DryRunDesk::Ask(uint64_t number, Run* run) {
   const HostView* const dc = DcView(view);
   const v1::ResourceDescription* const resource = FindResource(view, run->spec.resource());
   if (dc == nullptr || resource == nullptr) {
-    visit->mutable_predicted()->set_error("there is no DC with quorum now");
+    visit->mutable_predicted()->set_error("there is currently no DC with quorum");
     return false;
   }
   const auto look = PredictionRequest(run->spec, dc->report.cluster(), *resource, visit->node());

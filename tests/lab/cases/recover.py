@@ -58,7 +58,7 @@ def after_failed_probes(lab, number):
 def _check_told_once(events, why):
     told = [line for line in events.splitlines() if "has failed on node-02" in line]
     check(len(told) == 1, f"told {len(told)} times: {events}")
-    check("is active and does not serve" in told[0] and why in told[0], f"not why: {told}")
+    check("is active but not serving" in told[0] and why in told[0], f"not why: {told}")
 
 
 def cleanup(lab):
