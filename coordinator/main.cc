@@ -126,7 +126,7 @@ int main(int argc, char** argv) {
   restore->add_option("file", backup, "File made by 'jettyfleet backup'")->required();
   // Of our own unit only.
   const CLI::App* const is_set_up =
-      app.add_subcommand("is-set-up", "Exit with 0 if the certificate that the coordinator needs to start exists")
+      app.add_subcommand("is-set-up", "Exit with 0 if the coordinator has the certificate it needs to start")
           ->fallthrough()
           ->group("");
   std::string user;

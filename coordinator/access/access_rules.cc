@@ -44,7 +44,7 @@ void ReadLimit(YamlFile& file, const YamlMap& map, const YamlNode& node, const c
                google::protobuf::RepeatedPtrField<std::string>* names) {
   if (!IsEmptyList(node)) return ReadNames(file, map, key, names);
   file.Fail(node.at, map.PathOf(key),
-            "is empty; remove the whole rule, because removing only this key would lift the restriction");
+            "is empty; remove the whole rule. If you remove only this key, the rule applies without this restriction");
 }
 
 void ReadClusters(YamlFile& file, const YamlMap& map, const YamlNode& node, google::protobuf::Message* rule) {
@@ -91,7 +91,7 @@ void CheckRules(const v1::AccessRules& rules, YamlFile* file) {
     const auto selector = ParseSelector(rule.labels());
     if (!selector.ok()) file->FailAtPath(path + ".labels", selector.status().message());
     if (!rule.clusters().empty())
-      file->FailAtPath(path + ".labels", "cannot be combined with clusters; write two rules");
+      file->FailAtPath(path + ".labels", "cannot be combined with the key 'clusters'; write two rules");
   }
   if (rules.others().empty() || rules.others() == kByRole || rules.others() == kLook || rules.others() == kNothing)
     return;
@@ -293,7 +293,7 @@ std::string AccessPolicy::ExplainMissingRule(const std::string& name) const {
   if (!RulesNaming(rules_, Exactly(name)).empty()) return "";
   const Entitlement entitlement = EntitlementOf(name);
   if (!entitlement.without_rule && !RulesNaming(rules_, InAnyCase(name)).empty()) {
-    return absl::StrCat("the access file has a name that differs only by case; write it as '", name, "'");
+    return absl::StrCat("the name in the access file differs only by case; change it there to '", name, "'");
   }
   if (entitlement.without_rule) {
     return rules_.others().empty() ? "may do everything; give them a rule, or write 'others: nothing'" : "";

@@ -104,8 +104,9 @@ absl::Status ArchiveTable::CheckNotRemoved(const v1::ArchiveEntry& wanted) const
   if (!earlier.ok()) return absl::IsNotFound(earlier.status()) ? absl::OkStatus() : earlier.status();
   if (earlier->starts_with(wanted.sha256())) return absl::OkStatus();
   return absl::AlreadyExistsError(absl::StrCat(Named(wanted.name(), wanted.version()),
-                                               " had different content before it was removed, SHA-256 ",
-                                               earlier->substr(0, 12), "…; use another version for this file"));
+                                               " had different content (SHA-256 ",
+                                               earlier->substr(0, 12),
+                                               "…) before it was removed; use another version for this file"));
 }
 
 absl::Status ArchiveTable::Bind(const v1::ArchiveEntry& entry) {

@@ -251,7 +251,7 @@ bool MissesExpiredRules(const v1::CibFact& cib) {
 std::string WhyLeasesWouldStay(const std::string& cluster, const v1::CibFact& cib) {
   if (!MissesExpiredRules(cib)) return "";
   return absl::StrCat(kMissesExpiredRules, "; 'jettyfleet check ", cluster,
-                      " --only cluster.recheck-interval' shows how to set it");
+                      " --only cluster.recheck-interval' shows how to set the recheck interval");
 }
 
 }  // namespace jettyfleet

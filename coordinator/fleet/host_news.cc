@@ -89,8 +89,8 @@ std::vector<HostNews> NewsIn(const v1::HostChange& change, const HostView& known
   AddPorts(change, known, &news);
   for (const v1::EvidenceFact& evidence : change.evidence()) {
     news.push_back({known.host, absl::StrCat(evidence.unit(), " was active but did not respond correctly (",
-                                             evidence.why(), "); 'jettyfleet evidence show ", evidence.id(), "@",
-                                             known.host, "' has ", evidence.thread_dumps(), " thread dumps")});
+                                             evidence.why(), "); run 'jettyfleet evidence show ", evidence.id(), "@",
+                                             known.host, "' to see ", evidence.thread_dumps(), " thread dumps")});
   }
   if (change.has_cluster() && known.report.has_cluster()) AddCluster(change.cluster(), known, &news);
   if (change.has_cib() && known.report.has_cib()) AddLocations(change.cib(), known, &news);

@@ -64,12 +64,12 @@ Serving LeadsTo(const ClusterView& view, const std::string& balancer, const v1::
   const std::string whose = at.empty() || at == node ? "" : absl::StrCat(", which is ", at, "'s address");
   if (IsIpAddress(described) && !SameIpAddress(address, described)) {
     return {v1::ANSWER_NO,
-            absl::StrCat("leads to ", address.empty() ? "no address" : address, whose, ", and ", node, " is at ",
+            absl::StrCat("leads to ", address.empty() ? "no address" : address, whose, ", but ", node, " is at ",
                          described, can_be_set ? "; run 'jettyfleet route apply --why TEXT', and" : ";",
                          " correct the load balancer's configuration")};
   }
   if (!whose.empty()) {
-    return {v1::ANSWER_NO, absl::StrCat("leads to ", address, whose, " and not ", node,
+    return {v1::ANSWER_NO, absl::StrCat("leads to ", address, whose, ", not ", node,
                                         "'s; correct the load balancer's configuration or its name resolution")};
   }
   // Without an address it leads nowhere, which its state tells.

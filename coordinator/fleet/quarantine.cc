@@ -37,7 +37,7 @@ bool IsLastServer(const ClusterView& view, const std::string& node, const std::s
 std::string DescribeQuarantine(const v1::QuarantinedNode& quarantine) {
   if (quarantine.has_clients()) {
     return absl::StrCat(quarantine.resource(), " on ", quarantine.node(),
-                        " received traffic when no other node was serving, although ",
+                        " received traffic as a last resort (no other node was serving), even though ",
                         quarantine.problem().empty() ? "it is untested" : quarantine.problem(),
                         "; roll out a fix, or test it again with 'jettyfleet node back ", quarantine.node(), "'");
   }

@@ -78,7 +78,7 @@ bool HasPartner(const ClusterView& view, const std::string& host) {
 std::string AdviseToTakeOut(const ClusterView& view, const std::string& host) {
   if (view.nodes.contains(host) || !HasPartner(view, host)) return "";
   return absl::StrCat("; if it is down for repair, take it out with 'jettyfleet node out ", host,
-                      " --for TIME --why TEXT', and if it is gone permanently, remove it from the description");
+                      " --for TIME --why TEXT'. If it is gone permanently, remove it from the description");
 }
 
 bool NeedsNoReport(const ClusterView& view, const v1::LoadBalancerDescription& described) {

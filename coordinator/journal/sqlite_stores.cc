@@ -98,7 +98,7 @@ absl::StatusOr<uint64_t> SqliteFleetStore::EpochFrom(int64_t least) {
   });
   if (!written.ok()) return written;
   if (epoch <= 0) {
-    return absl::DataLossError(absl::StrCat("journal ", database_.path(), ": the epoch is ", epoch));
+    return absl::DataLossError(absl::StrCat("journal ", database_.path(), ": invalid epoch ", epoch));
   }
   return static_cast<uint64_t>(epoch);
 }
@@ -175,7 +175,7 @@ absl::StatusOr<std::map<std::string, std::string>> SqliteNoteStore::All(const st
     std::string value(row.Bytes(2));
     if (PayloadChecksum(value) != row.Int(1)) {
       return absl::DataLossError(absl::StrCat("journal ", database_.path(), ": note ", key,
-                                              " is damaged; restore a backup, or delete its row"));
+                                              " is damaged; restore a backup, or delete its row in table 'notes'"));
     }
     notes.emplace(key.substr(prefix.size()), std::move(value));
     return true;

@@ -297,7 +297,7 @@ bool RecoverWatch::CanBeSpared(const Moment& moment, const v1::ResourceDescripti
   instance->postponed = true;
   if (said) return false;
   todo->say.push_back(absl::StrCat(silent, "; Pacemaker is not notified, because only ", others.serve,
-                                   " other instances serve and min_serving requires ", others.needed,
+                                   " other instances are serving and min_serving requires ", others.needed,
                                    "; look for a common cause, such as a database or the network"));
   return false;
 }

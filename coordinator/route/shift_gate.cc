@@ -89,8 +89,9 @@ absl::Status CheckServer(const ServerRef& server, const ShiftOrder& order, absl:
   }
   if (server.fact->initial_weight() * order.steps.front() < 100) {
     return Refused(absl::StrCat(server.Name(), " has a configured weight of ", server.fact->initial_weight(),
-                                ", of which ", order.steps.front(),
-                                " % is less than 1; configure weight 100 (see 'jettyfleet route render')"));
+                                ", so the first step (", order.steps.front(),
+                                " %) would need a weight below 1; configure weight 100 "
+                                "(see 'jettyfleet route render')"));
   }
   return absl::OkStatus();
 }

@@ -136,8 +136,8 @@ void JudgeState(const v1::RouteNode& node, const v1::RouteServer& server, const 
   }
   if (lease != nullptr && FromProto(lease->ends_at()) > now) {
     found->No(absl::StrCat(
-        "is ready though lease ", lease->id(),
-        " holds it out of service: the load balancer lost its server states, or an operator set it to "
+        "is ready, but lease ", lease->id(),
+        " should keep it out of service. Either the load balancer lost its server states, or an operator set it to "
         "ready. To drain it again, run 'jettyfleet route apply --why TEXT'; to end the lease, run jettyfleet "
         "route restore --why TEXT ",
         node.node()));

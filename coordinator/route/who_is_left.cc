@@ -110,7 +110,7 @@ absl::Status CheckLeft(const ClusterView& view, const ServerRef& server, absl::T
   if (serving >= needed) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(server.host, " would have ", serving, " other ready server",
                                                     serving == 1 ? "" : "s", " of ", server.resource->name(),
-                                                    " without ", server.node, ", and min_serving is ", needed,
+                                                    " without ", server.node, ", but min_serving is ", needed,
                                                     others.empty() ? "" : ": ", absl::StrJoin(others, ", ")));
 }
 
@@ -136,9 +136,10 @@ absl::Status CheckComesBack(const ClusterView& view, const std::string& node, ab
     // Nobody says that its clients are served, and only a drain keeps them away from it.
     if (state == v1::LbServerFact::SERVER_STATE_ENABLED) continue;
     return absl::FailedPreconditionError(
-        absl::StrCat(server.Name(), ": clients are served, but ", node, " fails its local health check (",
-                     WhatItAnswered(view, *server.resource, node), "), so 'jettyfleet route restore --why TEXT ", node,
-                     "' could not bring it back; compare 'jettyfleet status' with 'health' in the description"));
+        absl::StrCat(server.Name(), " is serving clients, but ", node, " fails its local health check (",
+                     WhatItAnswered(view, *server.resource, node), "). If the node were drained, "
+                     "'jettyfleet route restore --why TEXT ", node,
+                     "' could not bring it back. Compare 'jettyfleet status' with 'health' in the description"));
   }
   return absl::OkStatus();
 }

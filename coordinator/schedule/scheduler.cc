@@ -250,7 +250,7 @@ std::string Scheduler::Hindrance(const v1::ScheduleDescription& schedule, const 
   if (!around.trouble.empty()) return absl::StrCat("the cluster is not healthy: ", around.trouble);
   const absl::Time quiet_until = FromProto(memory_.disturbed_at()) + FromProto(schedule.quiet());
   if (memory_.has_disturbed_at() && now < quiet_until) {
-    return absl::StrCat("quiet time until ", TimeText(quiet_until, absl::UTCTimeZone()), " after ",
+    return absl::StrCat("quiet time until ", TimeText(quiet_until, absl::UTCTimeZone()), ", because of ",
                         memory_.disturbed_by());
   }
   return around.fleet;
@@ -274,7 +274,8 @@ v1::DrillSpec Scheduler::SpecOf(const v1::ScheduleDescription& schedule, const v
   spec.set_schedule(schedule.name());
   *spec.mutable_closes_at() = opening.closes_at();
   spec.set_who(opening.by().empty() ? absl::StrCat("schedule ", schedule.name()) : opening.by());
-  spec.set_why(absl::StrCat("the window of ", TimeText(FromProto(opening.opens_at()), ZoneOf(schedule, around.zone)),
+  spec.set_why(absl::StrCat("the window that opened at ",
+                            TimeText(FromProto(opening.opens_at()), ZoneOf(schedule, around.zone)),
                             schedule.has_fencing() ? absl::StrCat("; fencing allowed by ", schedule.fencing().by(),
                                                                   ": ", schedule.fencing().reason())
                                                    : ""));

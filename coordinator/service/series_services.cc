@@ -25,7 +25,7 @@ absl::Status Check(const v1::FleetSpec& spec) {
     return wrong("the selector is longer than ", kLongestSelector, " bytes");
   if (spec.waves_size() > kMostWaves) return wrong("there are more than ", kMostWaves, " waves");
   for (const std::string& wave : spec.waves()) {
-    if (wave.size() > kLongestNameBytes) return wrong("a wave is longer than ", kLongestNameBytes, " bytes");
+    if (wave.size() > kLongestNameBytes) return wrong("a wave definition is longer than ", kLongestNameBytes, " bytes");
   }
   if (spec.at_once() > kMostAtOnce) return wrong("--at-once may be at most ", kMostAtOnce);
   if (spec.has_bake() && (spec.bake().seconds() < 0 || spec.bake().seconds() > 30 * 86400)) {

@@ -25,8 +25,8 @@ class CheckPortBalancer final : public BalancerKind {
   }
 
   std::string DescribeBlindSpot(const v1::LoadBalancerDescription& described) const override {
-    return absl::StrCat("the load balancer that polls port ", described.check_port(),
-                        " on the nodes is not observed: jettyfleet allows it ",
+    return absl::StrCat("jettyfleet cannot observe the load balancer that polls port ", described.check_port(),
+                        " on the nodes, and assumes that the load balancer needs up to ",
                         absl::FormatDuration(FromProto(described.notices_within())), " to notice each change");
   }
 

@@ -34,8 +34,8 @@ class HaproxyBalancer final : public BalancerKind {
     if (state == v1::LbServerFact::SERVER_STATE_NOT_CHECKED) {
       words +=
           ": HAProxy does not check the application over HTTP, so it sends clients to this server even if every "
-          "response is an error; add 'option httpchk' to the backend and 'check' to the server, as 'jettyfleet route "
-          "render haproxy' prints";
+          "response is an error; add 'option httpchk' to the backend and 'check' to the server (see 'jettyfleet route "
+          "render haproxy')";
     }
     return words;
   }

@@ -108,7 +108,7 @@ absl::Status AccessJudge::JudgeTargets(const Identity& who, const v1::DrillSpec&
   const std::string target = part->target().empty() ? "an undescribed target" : OneLine(part->target());
   return RefuseOn(who, absl::StrCat("deploy ", name, " to ", target), &cluster,
                   absl::StrCat("your access rule allows only the target path that the description specifies for ", name,
-                               ", under identity.archives or, for a folder, under configuration"));
+                               " (in 'identity.archives', or in 'configuration' for a folder)"));
 }
 
 bool AccessJudge::MayStart(const v1::DrillSpec& spec) {
@@ -178,7 +178,7 @@ void AccessJudge::AddOperatorsWithoutRule(const std::string& who, v1::GetStatusR
 
 absl::Status AccessJudge::MayPush(const Identity& who, const std::string& archive) {
   if (!file_.Narrows(who) || file_.MayDeploySomewhere(who, archive)) return absl::OkStatus();
-  return Refuse(who, absl::StrCat("deploy ", OneLine(archive), ", nor push or remove it"));
+  return Refuse(who, absl::StrCat("deploy, push or remove ", OneLine(archive)));
 }
 
 absl::Status AccessJudge::MayRemove(const Identity& who, const v1::ArchiveEntry& entry) {
@@ -186,8 +186,8 @@ absl::Status AccessJudge::MayRemove(const Identity& who, const v1::ArchiveEntry&
     return absl::OkStatus();
   }
   return Refuse(who, absl::StrCat("remove archive ", entry.name(), " ", entry.version()),
-                absl::StrCat("other clusters may need it, so ask ", entry.pushed_by(),
-                             ", who pushed it, or somebody who may deploy it on every cluster"));
+                absl::StrCat("other clusters may need this version; ask ", entry.pushed_by(),
+                             " (who pushed it) or a user who may deploy the archive on every cluster"));
 }
 
 bool AccessJudge::Strip(const Identity& who, Message* answer) {

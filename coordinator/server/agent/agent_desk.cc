@@ -98,7 +98,7 @@ absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, co
   if (!Obeys(hello.obeyed_coordinator(), hello.highest_epoch(), coordinator_uuid_, registry_.epoch())) {
     NoteRefusal(key, hello.highest_epoch());
     return absl::FailedPreconditionError(absl::StrCat(
-        "the agent refuses this coordinator, which has epoch ", registry_.epoch(), ", because it has accepted ",
+        "the agent refuses this coordinator (epoch ", registry_.epoch(), "): the agent has already accepted ",
         hello.obeyed_coordinator().empty() ? "another coordinator" : hello.obeyed_coordinator(), " up to epoch ",
         hello.highest_epoch(), "; `jettyfleet status` says what to do"));
   }

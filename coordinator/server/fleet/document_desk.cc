@@ -83,8 +83,9 @@ void DocumentDesk::ReadConfiguration(const std::string& cluster, const v1::ReadC
   if (resource == nullptr) {
     return stream->Close(
         absl::FailedPreconditionError(absl::StrCat("specify a resource from the description of ", cluster,
-                                                   " with --resource; 'jettyfleet describe' and "
-                                                   "'jettyfleet apply' add one")));
+                                                   " with --resource; to add a resource to the description, use "
+                                                   "'jettyfleet describe' and "
+                                                   "'jettyfleet apply'")));
   }
   const std::string node = request.node().empty() ? AnyConnectedNode(view) : request.node();
   if (!view.nodes.contains(node)) {

@@ -234,7 +234,7 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, con
     *response->mutable_resources() = host.report.cib().primitives();
     if (host.fresh.cib < since) {
       response->add_remarks(absl::StrCat(
-          "resources as of ",
+          "the list of resources dates from ",
           host.fresh.cib == absl::InfinitePast()
               ? "some earlier time"
               : absl::StrCat(absl::FormatDuration(absl::Trunc(since - host.fresh.cib, absl::Seconds(1))), " ago"),

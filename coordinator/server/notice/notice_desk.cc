@@ -217,7 +217,7 @@ void NoticeDesk::OnAnswer(uint64_t number, const absl::StatusOr<v1::NoticeAnswer
   // Tried for long in this life, too: a clock that is wrong after a boot loses no notice.
   if (clock_.WallNow() - FromProto(one.notice.at()) > kGivenUpAfter && one.backoff == kLongestBackoff) {
     LogError(absl::StrCat("giving up after ", absl::FormatDuration(kGivenUpAfter),
-                          ", some recipients were not notified of: ", one.notice.text()));
+                          "; some recipients did not receive this notification: ", one.notice.text()));
     return Forget(number);
   }
   one.again_at = clock_.MonotonicNow() + one.backoff;

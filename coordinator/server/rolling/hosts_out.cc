@@ -111,10 +111,12 @@ void HostsOut::RestoreRecord(const ClusterView& view, const HostView& node) {
     events_.Add(cluster, host,
                 result.outcome() == v1::ActionResult::OUTCOME_DONE
                     ? absl::StrCat(host,
-                                   " had lost its record of 'node out'. The record was restored, and the node stays "
+                                   " had lost the record that it was taken out with 'node out'. "
+                                   "The record was restored, and the node stays "
                                    "out of service until you run 'jettyfleet node back ",
                                    host, "'")
-                    : absl::StrCat(host, " has lost its record of 'node out', which could not be restored (",
+                    : absl::StrCat(host, " has lost the record that it was taken out with 'node out'. "
+                                   "The record could not be restored (",
                                    result.message(), "); restart its agent to try again"));
   };
   agents_.Ask(view.cluster, node.host, RecordLateAction(std::move(late), view, clock_.WallNow(), &journal_),
@@ -193,7 +195,7 @@ absl::Status HostsOut::ReturnBalancer(const std::string& cluster, const std::str
         absl::StrCat("the agent of ", host, " is not connected; start it, and try again"));
   }
   absl::Status stored = Store(kBalancerOutNotes, cluster, host, nullptr);
-  if (stored.ok()) events_.Add(cluster, host, absl::StrCat(who, " returns load balancer ", host, " to service"));
+  if (stored.ok()) events_.Add(cluster, host, absl::StrCat(who, " returned load balancer ", host, " to service"));
   return stored;
 }
 

@@ -253,7 +253,7 @@ void QuarantineKeeper::EndTest(const TestRun& run, const v1::ActionResult& resul
   } else if (HasPassedSmokeTest(result)) {
     Clear(*view, "it has passed its smoke test", &entry);
   } else if (fails_on_peer || is_unsupported) {
-    Clear(*view, "it passes its health check, and the path of traffic.url cannot be tested on a node", &entry);
+    Clear(*view, "it passes its health check (the path in traffic.url cannot be tested directly on a node)", &entry);
   } else {
     entry.phase = Phase::kFailed;
     entry.quarantine.set_problem(absl::StrCat("it ", DescribeSmokeTestProblem(result)));
@@ -346,7 +346,7 @@ void QuarantineKeeper::ReturnNode(const std::string& cluster, const v1::ReturnNo
     entry.quarantine.clear_problem();
     entry.quarantine.clear_output();
     events_.Add(cluster, node,
-                absl::StrCat(who, " asks to return ", key.second, " on ", node, " to rotation",
+                absl::StrCat(who, " asked to return ", key.second, " on ", node, " to rotation",
                              request.skip_smoke_test() ? " without a smoke test" : "",
                              request.why().empty() ? "" : ": ", request.why()));
   }

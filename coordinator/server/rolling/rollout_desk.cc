@@ -68,7 +68,7 @@ absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& e
     const absl::Status fits = part.target().empty() ? absl::OkStatus() : CheckReleaseTarget(part.kind(), part.target());
     if (fits.ok()) continue;
     return absl::InvalidArgumentError(
-        absl::StrCat(part.name(), " was pushed as a ", ReleaseKindName(part.kind()), ", and ", fits.message()));
+        absl::StrCat(part.name(), " was pushed as a ", ReleaseKindName(part.kind()), ": ", fits.message()));
   }
   return absl::OkStatus();
 }

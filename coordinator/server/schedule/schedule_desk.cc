@@ -109,7 +109,7 @@ Surroundings ScheduleDesk::Around(const std::string& name) const {
   if (busy >= most_at_once_) {
     around.fleet =
         absl::StrCat("schedules are already running on ", busy, busy == 1 ? " other cluster" : " other clusters",
-                     ", the limit set by drills-at-once in coordinator.conf");
+                     ", which is the limit set by drills-at-once in coordinator.conf");
   }
   if (pause_.has_value() && (!pause_->has_until() || clock_.WallNow() < FromProto(pause_->until())))
     around.pause = pause_;
@@ -305,7 +305,7 @@ absl::Status ScheduleDesk::Resume(const v1::ResumeSchedulesRequest& request, con
   if (request.cluster().empty()) {
     if (pause_.has_value()) {
       response->add_resumed("all schedules");
-      hands_.note("", absl::StrCat("all schedules are resumed by ", by));
+      hands_.note("", absl::StrCat("all schedules were resumed by ", by));
     }
     pause_.reset();
     return notes_.Remove(kPause);
@@ -316,7 +316,7 @@ absl::Status ScheduleDesk::Resume(const v1::ResumeSchedulesRequest& request, con
   if (!resumed.ok()) return resumed.status();
   for (const std::string& schedule : *resumed) {
     response->add_resumed(absl::StrCat(request.cluster(), "/", schedule));
-    hands_.note(request.cluster(), absl::StrCat("schedule ", schedule, " is resumed by ", by));
+    hands_.note(request.cluster(), absl::StrCat("schedule ", schedule, " was resumed by ", by));
   }
   return absl::OkStatus();
 }

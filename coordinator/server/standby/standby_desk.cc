@@ -44,7 +44,7 @@ absl::Status StandbyDesk::Open() {
 
 void StandbyDesk::Start() {
   if (has_arrived_) {
-    hands_.note(absl::StrCat("drill coordinator passed: ", own_.host, " took over ",
+    hands_.note(absl::StrCat("coordinator drill passed: ", own_.host, " took over ",
                              absl::FormatDuration(absl::Trunc(
                                  FromProto(takeover_.ended_at()) - FromProto(takeover_.began_at()), absl::Seconds(1))),
                              " after ", takeover_.from(), " was told to hand over"));
@@ -144,7 +144,7 @@ absl::Status StandbyDesk::Begin(const std::string& who, const std::string& why, 
       takeover_ = before;
       return stored;
     }
-    hands_.note(absl::StrCat("drill coordinator: ", next.to(), " will take over from ", next.from()));
+    hands_.note(absl::StrCat("coordinator drill: ", next.to(), " will take over from ", next.from()));
     *takeover = next;
     return absl::OkStatus();
   }

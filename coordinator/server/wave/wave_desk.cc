@@ -206,7 +206,7 @@ absl::StatusOr<v1::FleetOperation> WaveDesk::Arrange(const v1::FleetSpec& spec,
   if (clusters.empty()) {
     return absl::NotFoundError(absl::StrCat(
         spec.selector().empty() ? "no cluster has a stored description"
-                                : absl::StrCat("no described cluster has labels that match ", spec.selector()),
+                                : absl::StrCat("no cluster description has labels that match ", spec.selector()),
         "; 'jettyfleet clusters' shows all clusters"));
   }
   const auto split = SplitIntoWaves(clusters, waves);

@@ -380,7 +380,8 @@ TEST_F(RecoverWatchTest, WhatAllShareIsNotMendedByRestarts) {
     EXPECT_FALSE(todo.tell.has_value());
     for (const std::string& line : todo.say) {
       ++said;
-      EXPECT_THAT(line, HasSubstr("only 0 other instances serve and min_serving requires 1; look for a common cause"));
+      EXPECT_THAT(line,
+                  HasSubstr("only 0 other instances are serving and min_serving requires 1; look for a common cause"));
     }
     Probed();
     Looked();

@@ -41,7 +41,7 @@ TEST(ShiftGateTest, WhatIsAskedFor) {
        absl::StatusCode::kFailedPrecondition, "set outside jettyfleet"},
       {"a weight of one",
        [](ClusterView* view, ShiftOrder*) { ServerOn(view, "lb-01", "node-03").set_initial_weight(1); },
-       absl::StatusCode::kFailedPrecondition, "weight of 1, of which 5 % is less than 1"},
+       absl::StatusCode::kFailedPrecondition, "weight of 1, so the first step (5 %) would need a weight below 1"},
       {"nobody else serves",
        [](ClusterView* view, ShiftOrder*) {
          ServerOn(view, "lb-01", "node-01").set_status("DOWN");

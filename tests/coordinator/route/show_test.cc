@@ -108,7 +108,7 @@ TEST(ShowRouteTest, WhatDisagreesAndWhatDoesNot) {
        v1::ANSWER_NO, "has expired"},
       {"our drain, that HAProxy has forgotten",
        [](ClusterView* view) { PutLease(view, "lb-01", "node-02", "lb-server", Noon() + absl::Minutes(1)); },
-       v1::ANSWER_NO, "lb-01 app/node-02: is ready though lease jettyfleet-lb-server-node-02 holds it out"},
+       v1::ANSWER_NO, "lb-01 app/node-02: is ready, but lease jettyfleet-lb-server-node-02 should keep it out"},
       {"a weight", [&](ClusterView* view) { on_both(view, "node-01", [](auto* fact) { fact->set_weight(5); }); },
        v1::ANSWER_NO, "has weight 5 instead of the configured 100"},
       {"our weight",
@@ -119,7 +119,7 @@ TEST(ShowRouteTest, WhatDisagreesAndWhatDoesNot) {
        },
        v1::ANSWER_YES, ""},
       {"an address", [&](ClusterView* view) { on_both(view, "node-01", [](auto* f) { f->set_address("10.0.0.9"); }); },
-       v1::ANSWER_NO, "leads to 10.0.0.9, and node-01 is at 10.0.0.1"},
+       v1::ANSWER_NO, "leads to 10.0.0.9, but node-01 is at 10.0.0.1"},
       {"an address that is not described",
        [&](ClusterView* view) {
          view->description.clear_addresses();
@@ -133,7 +133,7 @@ TEST(ShowRouteTest, WhatDisagreesAndWhatDoesNot) {
          on_both(view, "node-01", [](auto* fact) { fact->set_address("10.0.0.2"); });
          on_both(view, "node-02", [](auto* fact) { fact->set_address("10.0.0.1"); });
        },
-       v1::ANSWER_NO, "node-01: leads to 10.0.0.2, which is node-02's address and not node-01's"},
+       v1::ANSWER_NO, "node-01: leads to 10.0.0.2, which is node-02's address, not node-01's"},
       {"the nodes' own addresses",
        [](ClusterView* view) {
          TellAddresses(view);

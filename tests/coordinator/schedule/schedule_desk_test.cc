@@ -119,7 +119,7 @@ TEST_F(ScheduleDeskTest, AScheduleThatOpensNoMoreIsAnEventAndIsAskedForAgain) {
   OnCore([] {});
   OnCore([this] {
     EXPECT_THAT(events_,
-                testing::ElementsAre(HasSubstr("blue: schedule daily will not open again: 'daily UTC' has no")));
+                testing::ElementsAre(HasSubstr("blue: schedule daily will not open again: 'daily UTC' matches no")));
     EXPECT_EQ(asked_, 1);
   });
   ends_ = false;

@@ -142,7 +142,7 @@ TEST_F(SchedulerTest, EachHindranceIsTheReasonOfTheMiss) {
       {[this, pause] { around_.pause = pause; }, "all schedules are paused by operator ada: audit"},
       {[this, pause] { ASSERT_TRUE(scheduler_->Pause("", pause).ok()); }, "paused by operator ada: audit"},
       {[this] { scheduler_->Disturb("rollout ro-1", opening_ + absl::Hours(1) + absl::Minutes(30)); },
-       "after rollout ro-1"},
+       "because of rollout ro-1"},
   };
   for (const auto& [hinder, reason] : cases) {
     scheduler_.emplace("blue", v1::ScheduleMemory());

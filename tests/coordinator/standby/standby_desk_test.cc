@@ -76,8 +76,8 @@ TEST_F(StandbyDeskTest, ADrillMovesItToAHostThatCanTakeOver) {
   EXPECT_THAT(Refusal(*first), HasSubstr("already moving to ops-02"));
   clock_.Advance(absl::Seconds(12));
   const auto second = StartOn("ops-02");
-  EXPECT_THAT(noted_, ElementsAre("drill coordinator: ops-02 will take over from ops-01",
-                                  "drill coordinator passed: ops-02 took over 12s after ops-01 was told to hand over"));
+  EXPECT_THAT(noted_, ElementsAre("coordinator drill: ops-02 will take over from ops-01",
+                                  "coordinator drill passed: ops-02 took over 12s after ops-01 was told to hand over"));
   EXPECT_THAT(CoordinatorHostsText(second->Describe()),
               HasSubstr("has also run on ops-01; last drill 2025-11-23 12:13:20Z: ops-02 took over after 12.0s"));
   // A later restart is no second pass.

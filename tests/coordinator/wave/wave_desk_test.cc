@@ -208,7 +208,7 @@ TEST_F(WaveDeskTest, OnlyNothingToGoBackToIsNothingToDo) {
 TEST_F(WaveDeskTest, WhatCannotBeIsRefusedBeforeAnythingBegins) {
   spec_.set_selector("env=lab");
   Start();
-  EXPECT_THAT(refusal_, HasSubstr("no described cluster has labels that match env=lab"));
+  EXPECT_THAT(refusal_, HasSubstr("no cluster description has labels that match env=lab"));
   spec_.set_selector("env=prod");
   spec_.mutable_operation()->set_resource("tomcat");
   Start();
