@@ -297,8 +297,9 @@ Task<int> Ask(OneShot& shot, bool release_rules) {
   for (const v1::ReleaseRuleFact& rule : document->ReleaseRules()) {
     if (!release_rules) {
       shot.out << "not removed: location rule " << rule.mark()
-               << " controls which release may run. Without agents, the rule would keep Jetty off any node that loses "
-                  "the node attribute that records its release. Run 'jettyfleet-agent leave --release-rules' to remove "
+               << " controls which release may run. The rule reads each node's release from a node attribute. Without "
+                  "agents, a node that lost this attribute could no longer run Jetty. Run 'jettyfleet-agent leave "
+                  "--release-rules' to remove "
                   "the rule from the whole cluster; each node then runs the release it has"
                << std::endl;
       co_return 1;

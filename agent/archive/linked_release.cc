@@ -98,8 +98,8 @@ absl::Status TreeInWebapps(const std::string& target) {
   return absl::FailedPreconditionError(
       absl::StrCat(target,
                    " is in webapps, where the server would also deploy every earlier release that is kept. Either roll "
-                   "the directory out as a configuration, or move it out of webapps and refer to it in a context file "
-                   "through a symbolic link"));
+                   "the directory out as a configuration, or move it out of webapps. If you move it, point a context "
+                   "file at a symbolic link to the directory"));
 }
 
 // Returns 0 if there is no such file.

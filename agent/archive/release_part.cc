@@ -91,9 +91,9 @@ class ConfigurationPart final : public ReleasePart {
 };
 
 constexpr char kDropIn[] =
-    "# A rollout of jettyfleet is changing files that this unit reads. If it is interrupted, the rest is done before "
+    "# A jettyfleet rollout is changing files that this unit reads. An interrupted change is completed before "
     "the unit\n"
-    "# starts. This file is removed when all of them are in place.\n"
+    "# starts. This file is removed when all the new files are in place.\n"
     "[Unit]\n"
     "Requires=jettyfleet-settle.service\n"
     "After=jettyfleet-settle.service\n";

@@ -19,7 +19,8 @@ using TransferHandler = std::function<void(const error_code&, std::size_t)>;
 constexpr std::chrono::seconds kPeerTimeout{10};
 constexpr char kAgentPath[] = "/.jettyfleet-check";
 constexpr char kUnknownPathText[] =
-    "No description names this check port yet, so it answers only for / and the application's health page.\n";
+    "This check port is not in any cluster description yet, so it answers only for / and the application's health "
+    "page.\n";
 
 CheckResponse VerdictResponse(HealthPageResult::Kind kind) {
   const bool serves = kind == HealthPageResult::Kind::kServing || kind == HealthPageResult::Kind::kRejected;

@@ -253,7 +253,7 @@ class Examination {
     if (absl::IsInvalidArgument(failure)) return "set 'coordinator' in agent.conf to HOST:PORT, such as ops-01:7411";
     if (absl::IsNotFound(failure)) return "correct 'coordinator' in agent.conf, or add the name to DNS or /etc/hosts";
     return absl::StrCat(
-        "start it, and open the port in the coordinator host's firewall",
+        "start the coordinator, and open the port in its host's firewall",
         is_red_hats_ ? ": firewall-cmd --permanent --add-service=jettyfleet-coordinator, then firewall-cmd --reload"
                      : "");
   }

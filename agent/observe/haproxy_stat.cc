@@ -84,7 +84,7 @@ class Numbers {
     if (absl::SimpleAtoi(Cell(row_, columns_, column), &number) && number <= most) return number;
     if (status_.ok()) {
       status_ = absl::InvalidArgumentError(
-          absl::StrCat("HAProxy's ", what_, " has a ", column, " that is not a number up to ", most));
+          absl::StrCat("HAProxy's ", what_, " has a ", column, " value that is not a number from 0 to ", most));
     }
     return 0;
   }

@@ -132,7 +132,8 @@ class EndPlan {
     if (lock.holder() != view_.coordinator_uuid && FromProto(lock.ends_at()) > now_ && !take_over_) {
       AddProblem(what, absl::StrCat("coordinator ", lock.holder(), " holds the lock until ",
                                     absl::FormatTime("%H:%M:%SZ", FromProto(lock.ends_at()), absl::UTCTimeZone()),
-                                    "; only if that coordinator is permanently lost, run 'jettyfleet takeover ",
+                                    "; if that coordinator is permanently lost (and only then), run 'jettyfleet "
+                                    "takeover ",
                                     view_.cluster, " --why REASON'"));
       return;
     }

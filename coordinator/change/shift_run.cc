@@ -286,7 +286,7 @@ std::optional<absl::Status> ShiftRun::Step(ChangeTurn* turn) {
         return std::nullopt;
       }
       turn->Say(v1::RouteProgress::STATE_DONE,
-                absl::StrCat("traffic is shifted onto ", absl::StrJoin(order_.nodes, ", ")), "");
+                absl::StrCat("traffic has been shifted to ", absl::StrJoin(order_.nodes, ", ")), "");
       return absl::OkStatus();
     }
     case Phase::kRestore:

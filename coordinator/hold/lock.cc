@@ -280,7 +280,7 @@ bool GiveLockBack(Reach* reach, std::string* remark, const LockOptions& options)
   const bool over = reach->now >= lock.latest_end + kLeaseEndMargin;
   if (over || static_cast<int>(releases.size()) >= options.release_attempts) {
     if (!over && !last->ended) return false;
-    *remark = absl::StrCat("the cluster's lock could not be released; it expires before ",
+    *remark = absl::StrCat("the cluster's lock could not be released; it expires no later than ",
                            absl::FormatTime("%H:%M:%SZ", lock.latest_end, absl::UTCTimeZone()));
     return true;
   }

@@ -61,7 +61,7 @@ absl::Status TrustAuthorities(const std::string& file, std::unique_ptr<boost::as
   }
   if (!error) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
-      "traffic authorities ", file.empty() ? "of the system" : file, ": cannot be read as PEM certificates (",
+      "traffic.authorities ", file.empty() ? "(system default)" : file, ": cannot be read as PEM certificates (",
       error.message(), "); specify a file on the coordinator's host that the coordinator can read"));
 }
 

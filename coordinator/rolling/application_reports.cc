@@ -27,7 +27,7 @@ std::string WhyExemptFromErrorBudget(const Operation& operation, const ClusterVi
   const std::string url = TrafficOf(view.description, resource).traffic.url();
   if (url.empty()) return "no test traffic is configured for it";
   if (IsJudged(operation, traffic, resource)) return "";
-  return absl::StrCat(url, " did not answer all requests before the operation began");
+  return absl::StrCat(url, " was already failing to answer some requests before the operation began");
 }
 
 void AddStepDurations(const NodeVisit& run, const Milestones& milestones, v1::ApplicationReport* report) {

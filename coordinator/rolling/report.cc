@@ -247,7 +247,7 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
   if (Mends(operation) && traffic.failures() > 0) {
     remarks.push_back(absl::StrCat(traffic.failures(), traffic.failures() == 1 ? " request" : " requests",
                                    operation.spec.rollout().rolls_back().empty()
-                                       ? " failed before all nodes served again"
+                                       ? " failed before all nodes were serving again"
                                        : " failed before all nodes had their previous archive back"));
   }
   for (const NodeVisit& visit : operation.visits) {
@@ -321,8 +321,9 @@ std::vector<std::string> Remarks(const Operation& operation, const ClusterView& 
   for (const NodeVisit& visit : operation.visits) {
     if (!visit.report.restarted_by_systemd()) continue;
     remarks.push_back(absl::StrCat("on ", visit.node,
-                                   ", systemd restarted the instance before Pacemaker noticed (Restart= of its unit), so "
-                                   "this drill does not show how the cluster recovers it"));
+                                   ", systemd restarted the instance before Pacemaker noticed, because the unit sets "
+                                   "Restart=. This drill therefore does not show how the cluster recovers the "
+                                   "instance"));
   }
   for (std::string& remark : BroughtBack(operation)) remarks.push_back(std::move(remark));
   for (std::string& remark : SmokeTestRemarks(operation, view.description)) remarks.push_back(std::move(remark));

@@ -91,8 +91,8 @@ absl::Status CheckParts(const v1::RolloutSpec& rollout) {
     if (part.target().empty()) {
       return absl::InvalidArgumentError(
           absl::StrCat("the path of ", part.name(),
-                       " on the nodes is unknown; list it under identity.archives or configuration in the description, "
-                       "and push it under the same name"));
+                       " on the nodes is unknown; list the path under 'identity.archives' or 'configuration' in the "
+                       "description, and use the same name when you push"));
     }
     if (!targets.insert(part.target()).second) {
       return absl::InvalidArgumentError(absl::StrCat(part.name(), " is deployed at ", part.target(),
@@ -110,7 +110,8 @@ absl::Status CheckArchive(const v1::RolloutSpec& rollout) {
   if (rollout.target().empty()) {
     return absl::InvalidArgumentError(
         "the archive's path on the nodes is unknown; specify the path with --target, or list it under "
-        "identity.archives. If several paths are listed, push the archive under the name of its file or link");
+        "identity.archives. If several paths are listed, push the archive under the name of the file or link that it "
+        "replaces");
   }
   if (rollout.sha256().empty() || rollout.size() == 0) {
     return absl::InvalidArgumentError(
@@ -131,7 +132,7 @@ absl::Status CheckCanaries(const v1::ClusterDescription& description, const v1::
   const auto& nodes = spec.nodes_size() > 0 || spec.rollout().has_task() ? spec.nodes() : description.nodes();
   const v1::RolloutSpec& rollout = spec.rollout();
   if (rollout.canary_count() > 0 && rollout.canary_nodes_size() > 0) {
-    return absl::InvalidArgumentError("canaries are given by name and by number: give one or the other");
+    return absl::InvalidArgumentError("specify canaries either by name or by count, not both");
   }
   if (rollout.pause_after_canaries() && rollout.canary_count() == 0 && rollout.canary_nodes_size() == 0) {
     return absl::InvalidArgumentError(
@@ -231,7 +232,7 @@ absl::Status CheckRolloutSpec(const v1::ClusterDescription& description, const v
   const bool is_rollout = spec.scenario() == v1::SCENARIO_ROLLOUT;
   if (is_rollout != spec.has_rollout()) {
     return absl::InvalidArgumentError(is_rollout ? "the rollout does not say what to roll out"
-                                                 : "only a rollout can have --archive, --restart or --task");
+                                                 : "--archive, --restart and --task are valid only for a rollout");
   }
   if (!is_rollout) return absl::OkStatus();
   const v1::RolloutSpec& rollout = spec.rollout();

@@ -109,7 +109,7 @@ std::string NotMeasured(const std::string& node, const v1::TrafficSummary& basel
   for (const auto& [other, latency] : baseline.by_node()) answers += latency.answers();
   if (answers < kManyAnswers || baseline.by_node().contains(node)) return "";
   return absl::StrCat(node, " answered none of ", answers,
-                      " requests before it was taken out: the load balancer routes the test traffic to other nodes (as "
+                      " requests before it was taken out. The load balancer routes the test traffic to other nodes (as "
                       "happens with 'balance source'), so the effect on clients of ",
                       node, " is unknown");
 }

@@ -156,7 +156,7 @@ TEST(ManualTest, ThePageOnRightsHasEachCommandInItsRow) {
                                              {Right::kDeploy, "`deploy`"},
                                              {Right::kPatch, "`patch`"},
                                              {Right::kAdminister, "`administer`"},
-                                             {Right::kAnyChange, "any but `look`"}};
+                                             {Right::kAnyChange, "any right except `look`"}};
   const auto row = [&](Right right) {
     const std::size_t begin = page.find(absl::StrCat("\n| ", rows.at(right), " |"));
     return begin == std::string::npos ? "" : page.substr(begin, page.find('\n', begin + 1) - begin);

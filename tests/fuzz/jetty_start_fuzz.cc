@@ -43,7 +43,7 @@ void CheckStart(absl::string_view text) {
   Demand(ExpandProperties(text, {}) == text.substr(0, kLongest), "without properties everything stays as written");
   StartArguments again = arguments;
   const absl::Status twice = AddStartText(text, "start.ini", &again);
-  Demand(twice.ok() || absl::EndsWith(twice.message(), "gets longer than 16 KiB"), "only a property grows");
+  Demand(twice.ok() || absl::EndsWith(twice.message(), "would be longer than 16 KiB"), "only a property grows");
   Demand(again.modules.in_order() == arguments.modules.in_order(), "said twice, it names the same modules");
 }
 

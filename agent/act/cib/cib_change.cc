@@ -117,7 +117,7 @@ CibChange Change(const v1::CloneResource& act, const CibDocument& cib) {
   }
   const std::string difference = MetaDifference(wanted, found->parent_meta, found->parent);
   return difference.empty() ? There()
-                            : Impossible(absl::StrCat(act.name(), " is in ", found->parent, " already, and ",
+                            : Impossible(absl::StrCat(act.name(), " already belongs to ", found->parent, ", but ",
                                                       difference, "; it is left unchanged"));
 }
 

@@ -184,11 +184,11 @@ Task<v1::ActionResult> TryToMark(Cib& cib, std::string operation_id, v1::MarkRel
   *written_back = changed.Worked();
   if (*written_back) {
     co_return Failed(
-        "the location rule that requires the release was overwritten just after it was set: a pcs command wrote back "
+        "the location rule that restricts releases was overwritten just after it was set: a pcs command wrote back "
         "an older copy of the configuration");
   }
   co_return WithoutEffect(
-      "the location rule that requires the release, or a node attribute that it tests, could not be written: cibadmin "
+      "cannot write the location rule that restricts releases, or a node attribute that the rule tests: cibadmin "
       "or crm_attribute",
       changed);
 }

@@ -107,7 +107,7 @@ v1::ActionResult JudgeCibLease(const absl::StatusOr<CibDocument>& cib, LeaseStor
   }
   if (Holds(*entry, lease) && FromProto(entry->ends_at()) == lease.end) return DoneUntil(lease.end);
   return Failed(absl::StrCat("after ", tool, " ran, the CIB contains an unexpected entry: ", Describe(*entry),
-                             ", not node ", lease.node, " until ", CibTime(lease.end)));
+                             "; expected an entry for node ", lease.node, " until ", CibTime(lease.end)));
 }
 
 // An act whose rule is still to be written, or its answer.

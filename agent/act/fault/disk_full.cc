@@ -136,7 +136,7 @@ absl::StatusOr<std::string> FindDisk(const HostPaths& paths, const std::string& 
   }
   if (why_not.empty()) return absl::FailedPreconditionError("the directories that Jetty writes to are unknown");
   return absl::FailedPreconditionError(
-      absl::StrCat("no file system is used by Jetty alone: ", absl::StrJoin(why_not, "; ")));
+      absl::StrCat("Jetty has no dedicated file system to fill: ", absl::StrJoin(why_not, "; ")));
 }
 
 }  // namespace jettyfleet

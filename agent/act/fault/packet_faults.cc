@@ -83,7 +83,8 @@ std::string ReadServers(const v1::BlockStore& act, const ActorOptions& options, 
     if (std::count(std::begin(kNeverBlocked), std::end(kNeverBlocked), server.second) > 0) {
       return absl::StrCat(
           "port ", server.second,
-          " cannot be blocked as a session store's port, because the cluster or its administrator needs that port");
+          " was given as the session store's port, but cannot be blocked: the cluster or its administrator needs that "
+          "port");
     }
     for (const std::string& known : options.stager.coordinators) {
       if (address == coordinator && absl::EndsWith(known, absl::StrCat(":", server.second))) {

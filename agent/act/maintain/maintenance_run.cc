@@ -360,7 +360,8 @@ Task<bool> MaintenanceRun::Reboot() {
   }
   TellWait("");
   fact().set_reboot_due(v1::ANSWER_YES);
-  Fail(absl::StrCat("the reboot was refused for ", absl::FormatDuration(kRebootPatience), ": systemctl reboot: ", why,
+  Fail(absl::StrCat("the reboot was still being refused after ", absl::FormatDuration(kRebootPatience),
+                    ": systemctl reboot: ", why,
                     "; once nothing blocks the reboot, run: jettyfleet rollout start --task reboot --node ",
                     record_.node()));
   co_return Enter(Fact::PHASE_JOINING);

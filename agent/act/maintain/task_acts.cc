@@ -157,7 +157,8 @@ Task<v1::ActionResult> MaintainNode(Cib& cib, std::string state_dir, std::string
   if (!before.ok() && !absl::IsNotFound(before.status())) co_return Refused(before.status().message());
   const bool is_same = before.ok() && before->maintenance().operation_id() == operation_id;
   if (before.ok() && !IsOver(*before) && !is_same) {
-    co_return Refused(absl::StrCat("task ", before->maintenance().task(), " of ", before->maintenance().operation_id(),
+    co_return Refused(absl::StrCat("task ", before->maintenance().task(), " of operation ",
+                                   before->maintenance().operation_id(),
                                    " is still under way on this node"));
   }
   if (!is_same) {

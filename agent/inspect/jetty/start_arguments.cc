@@ -51,7 +51,7 @@ absl::Status SetProperty(absl::string_view name, absl::string_view value, StartA
   if (appended) {
     if (is_new) absl::ConsumePrefix(&value, ",");
     if (property.size() + value.size() > kMaxText) {
-      return absl::InvalidArgumentError(absl::StrCat("property ", name.substr(0, 100), " gets longer than 16 KiB"));
+      return absl::InvalidArgumentError(absl::StrCat("property ", name.substr(0, 100), " would be longer than 16 KiB"));
     }
     absl::StrAppend(&property, value);
   } else if (is_new || !as_default) {

@@ -20,7 +20,7 @@ namespace {
 
 // Comment lines, as a directory might be one whose files are read as configuration.
 std::string MarkerContent(const std::string& node, absl::Time now) {
-  return absl::StrCat("# Left by jettyfleet of ", node, " at ",
+  return absl::StrCat("# Created by jettyfleet on ", node, " at ",
                       absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", now, absl::UTCTimeZone()),
                       " to see whether hosts share this directory.\n# It may be removed.\n");
 }

@@ -77,7 +77,7 @@ std::string NewAlertProblem(const Operation& operation, const ClusterView& view,
   if (new_series.empty() || IsRepairingNodes(operation, view)) return "";
   // An aggregation such as max() drops all labels.
   const std::string first = *new_series.begin() == "{}" ? "a series without labels" : *new_series.begin();
-  return absl::StrCat("alerts.stop_on returns series that were not there at the start: ", first,
+  return absl::StrCat("alerts.stop_on reports alerts that were not active at the start: ", first,
                       new_series.size() == 1 ? "" : absl::StrCat(" and ", new_series.size() - 1, " more"));
 }
 

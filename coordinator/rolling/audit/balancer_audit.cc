@@ -25,7 +25,7 @@ void JudgeServer(const v1::AuditBaseline::Server& before, const HostView& host, 
   }
   if (now->admin_state() == before.state()) return;
   findings->Remark(host.host, absl::StrCat(name, " was ", StateName(before.state()), " and is now ",
-                                           StateName(now->admin_state()), ", changed outside jettyfleet"));
+                                           StateName(now->admin_state()), "; it was changed outside jettyfleet"));
 }
 
 }  // namespace

@@ -71,7 +71,7 @@ void JudgeTimers(AuditCase* audit) {
         audit->findings.Fail(node, absl::StrCat("systemd still has ", unit),
                              absl::StrCat("'systemctl stop ", unit, "' on that node"));
       } else {
-        audit->findings.Remark(node, absl::StrCat("systemd has ", unit, ", which belongs to another operation"));
+        audit->findings.Remark(node, absl::StrCat("systemd unit ", unit, " belongs to another operation"));
       }
     }
   });
@@ -127,7 +127,8 @@ void JudgeCores(AuditCase* audit) {
       if (cores.count() == 0) continue;
       audit->findings.Fail(node,
                            absl::StrCat(cores.count(), cores.count() == 1 ? " core dump" : " core dumps", " in ",
-                                        cores.directory(), " since the operation began, the newest ", cores.newest()),
+                                        cores.directory(), " since the operation began; the newest is ",
+                                        cores.newest()),
                            "see 'coredumpctl list' on that node");
     }
   });

@@ -79,7 +79,7 @@ void GateParts::JudgeCib() {
     const std::string& taken_back = op_.spec.rollout().rolls_back();
     if (our_lock || HoldsOutAlong(entry) || IsAddressBanOf(entry, taken_back)) continue;
     if (!taken_back.empty() && OperationOf(entry) == taken_back) {
-      Wait(absl::StrCat("the CIB still holds ", entry.id(), " of ", taken_back,
+      Wait(absl::StrCat("the CIB still holds ", entry.id(), " from rollout ", taken_back,
                         ", which has ended; the entry is being removed"));
     } else {
       Refuse(absl::StrCat("the CIB still holds ", entry.id(), " of operation ", OperationOf(entry),

@@ -32,9 +32,9 @@ std::string WhyNodeCouldNotRejoin(const Operation& operation, const v1::ClusterF
   if (HasTask(spec) && (is_named_by_person || HasUpdatedSameVersion(operation, cluster))) return "";
   return absl::StrCat(node,
                       " is the last node with the older Pacemaker, and would be unable to rejoin the cluster; upgrade "
-                      "this node first, ",
-                      "after running 'jettyfleet node out ", node, " --for TIME --why TEXT'",
-                      HasTask(spec) ? absl::StrCat(", or with --node ", node, " if this task updates Pacemaker") : "");
+                      "this node first: ",
+                      "take it out for the upgrade with 'jettyfleet node out ", node, " --for TIME --why TEXT'",
+                      HasTask(spec) ? absl::StrCat(", or use --node ", node, " if this task updates Pacemaker") : "");
 }
 
 }  // namespace jettyfleet

@@ -74,7 +74,7 @@ std::string UnmanagedProblem(const v1::DrillSpec& spec, const v1::ClusterFact& c
   const std::string what = absl::StrCat(primitive, " on ", node, " is unmanaged, so ");
   const std::string advice = absl::StrCat("; have Pacemaker manage ", primitive, " again, or stop it manually");
   if (const v1::PrimitiveFact* const held = MemberHeldBack(cluster, cib, primitive, node); held != nullptr) {
-    return absl::StrCat(what, "Pacemaker cannot stop ", held->id(), " of the same group ", held->group(), advice);
+    return absl::StrCat(what, "Pacemaker cannot stop ", held->id(), ", which is also in group ", held->group(), advice);
   }
   if (const v1::OrderFact* const order = OrderHeldBack(cluster, cib, primitive, node); order != nullptr) {
     return absl::StrCat(what, "Pacemaker cannot stop ", order->first(), ", because of order constraint ", order->id(),

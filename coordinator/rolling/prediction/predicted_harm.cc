@@ -225,7 +225,8 @@ class HarmFinder {
         const bool is_new = before_.count({primitive->second, node}) == 0;
         if (!is_new || !ServersFor(view_, resource.name(), node).empty()) continue;
         return absl::StrCat("Pacemaker would leave ", primitive->second, " on ", node,
-                            ", for which no load balancer in the description has a server; set 'nodes' of resource ",
+                            ", but no load balancer in the description has a server for that node; set 'nodes' of "
+                            "resource ",
                             resource.name(), " in the description, then run 'jettyfleet apply'");
       }
     }

@@ -186,7 +186,7 @@ std::string NodeComparison::DescribeErrors(const char* status, double RealTraffi
     const RealTraffic& peers = last_peers_ == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_;
     references.push_back(absl::StrCat(part(peers), " on ", NameOfPeers(last_peers_)));
   }
-  if (!before_.is_lost) references.push_back(absl::StrCat(part(before_.site), " on all nodes before"));
+  if (!before_.is_lost) references.push_back(absl::StrCat(part(before_.site), " on all nodes before the update"));
   return absl::StrCat("since its update, ", node_, " answered ", part(after_), " real requests with ", status,
                       ", compared with ", absl::StrJoin(references, " and "));
 }
@@ -212,7 +212,8 @@ std::string NodeComparison::WhyNotJudged() const {
   const std::string doubt = DescribeDoubt();
   if (doubt.empty()) return "";
   return absl::StrCat(
-      doubt, " than other nodes, but the difference is too small to attribute to the release or to exceed the budget");
+      doubt,
+      " than other nodes, but the difference is either within the budget or too small to attribute to the release");
 }
 
 std::string NodeComparison::WhatWasLeftOut() const {

@@ -123,7 +123,7 @@ std::string PauseRemark(const Operation& rollout, v1::OperationState outcome) {
     ways.push_back(
         absl::StrCat("'jettyfleet rollout resume ", rollout.id, "' continues with ", absl::StrJoin(left, ", ")));
     if (rollout.stop.has_value() && rollout.stop->cause() == v1::StopRequested::CAUSE_ALERT) {
-      ways.back() += ", and ignores any series that alerts.stop_on returns at that time";
+      ways.back() += ", and ignores any alerts (alerts.stop_on) that are active when you resume";
     }
   }
   if (ChangesArchive(rollout.spec) && !rollout.spec.rollout().cannot_go_back()) {

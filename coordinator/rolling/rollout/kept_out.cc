@@ -82,7 +82,9 @@ std::vector<std::string> KeptOutRemarks(const Operation& operation, const v1::Cl
       return !QuarantineAfter(operation, description, node, resource.name()).problem().empty();
     });
     remarks.push_back(
-        has_problem ? absl::StrCat(node, " returns to service when a rollout repairs it, or if it passes its smoke ",
+        has_problem ? absl::StrCat(node,
+                                   " returns to service when a rollout repairs it. It also returns if it passes its "
+                                   "smoke ",
                                    "test when you run 'jettyfleet node back ", node, "'")
                     : absl::StrCat(node, " returns to service as soon as it passes its health check and smoke test"));
   }

@@ -56,7 +56,8 @@ StepResult AwaitNodeLoss(const NodeRun& run, StepContext* context) {
     return StepResult::Waiting("enough other nodes to serve");
   }
   return StepResult::Done(was_noticed ? "the cluster has recovered and the other nodes are serving"
-                                      : "the node recovered in place and the other nodes are serving");
+                                      : "the node recovered without leaving the cluster, and the other nodes are "
+                                        "serving");
 }
 
 }  // namespace

@@ -119,7 +119,7 @@ TEST_F(HostExaminationTest, ABackendWhoseClientsWouldWaitForADeadNodeIsNamed) {
          "listen bare\n  server a 10.0.0.1:80\n"
          "backend own\n"
       << notices << "  server a 10.0.0.1:80\n";
-  EXPECT_THAT(Examined(), ContainsRegex("wait for a node that has lost power: bare, one-without +note"));
+  EXPECT_THAT(Examined(), ContainsRegex("would keep clients waiting if a node lost power: bare, one-without +note"));
   EXPECT_THAT(Examined(), Not(HasSubstr("tcp-ut")));
 }
 

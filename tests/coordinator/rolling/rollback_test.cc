@@ -197,7 +197,7 @@ INSTANTIATE_TEST_SUITE_P(
              ResultOf(r, id)->set_outcome(v1::ActionResult::OUTCOME_REFUSED);
            }
          },
-         "", "rollout d-1 changed no node's archive: there is nothing to go back to"},
+         "", "rollout d-1 did not change the archive on any node: there is nothing to go back to"},
     }),
     [](const auto& info) { return std::string(info.param.name); });
 

@@ -116,7 +116,7 @@ INSTANTIATE_TEST_SUITE_P(
     Each, RolloutSpecRefused,
     testing::ValuesIn(std::vector<BadRollout>{
         {"nothing", [](v1::DrillSpec* s) { s->clear_rollout(); }, "the rollout does not say what to roll out"},
-        {"drill", [](v1::DrillSpec* s) { s->set_scenario(v1::SCENARIO_EVICT); }, "only a rollout can have"},
+        {"drill", [](v1::DrillSpec* s) { s->set_scenario(v1::SCENARIO_EVICT); }, "valid only for a rollout"},
         {"no_version", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_version(); }, "name or version is missing"},
         {"no_target", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_target(); }, "identity.archives"},
         {"no_content", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_sha256(); }, "app 2 is not known"},
@@ -140,7 +140,7 @@ INSTANTIATE_TEST_SUITE_P(
            s->mutable_rollout()->add_canary_nodes("node-01");
            s->mutable_rollout()->set_canary_count(1);
          },
-         "canaries are given by name and by number"},
+         "either by name or by count, not both"},
         {"rests_after_no_canary", [](v1::DrillSpec* s) { s->mutable_rollout()->set_pause_after_canaries(true); },
          "the rollout is set to pause after its canaries, but has none"},
         {"canary_elsewhere", [](v1::DrillSpec* s) { s->mutable_rollout()->add_canary_nodes("node-09"); },

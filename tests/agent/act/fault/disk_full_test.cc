@@ -115,7 +115,7 @@ TEST_F(DiskFullTest, TheFirstThatIsJettysOwnIsChosen) {
   v1::ResourceInspection seen;
   seen.add_paths()->set_mount_point("/");
   EXPECT_THAT(std::string(FindDisk(options_.paths, options_.state_dir, seen).status().message()),
-              HasSubstr("no file system is used by Jetty alone: / also holds /"));
+              HasSubstr("Jetty has no dedicated file system to fill: / also holds /"));
   seen.add_paths()->set_mount_point(disk_);
   EXPECT_EQ(*FindDisk(options_.paths, options_.state_dir, seen), disk_);
 }

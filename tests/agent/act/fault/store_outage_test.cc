@@ -67,8 +67,8 @@ TEST_F(StoreOutageTest, WhatMustStayReachable) {
       {{{"db-01", 5432}}, "'db-01' is not an IPv4 or IPv6 address"},
       {{{"192.0.2.9", 0}}, "invalid port 0"},
       {{{"192.0.2.9", 65536}}, "invalid port 65536"},
-      {{{"192.0.2.9", 2224}}, "port 2224 cannot be blocked as a session store's port"},
-      {{{"192.0.2.9", 22}}, "port 22 cannot be blocked as a session store's port"},
+      {{{"192.0.2.9", 2224}}, "port 2224 was given as the session store's port, but cannot be blocked"},
+      {{{"192.0.2.9", 22}}, "port 22 was given as the session store's port, but cannot be blocked"},
       {{{"192.0.2.9", 5432}, {"192.0.2.9", 7411}}, "192.0.2.9:7411 is the coordinator's own"},
   };
   for (const auto& test : cases) EXPECT_THAT(Execute(Block(test.stores)), IsRefused(test.why));

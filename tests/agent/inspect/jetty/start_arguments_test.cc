@@ -105,7 +105,7 @@ TEST(StartArguments, SaysWhatAPropertyLacksRoomFor) {
   StartArguments arguments;
   const std::string more = "a+=" + std::string(6000, 'x');
   EXPECT_TRUE(AddStartText(more + "\n" + more, "", &arguments).ok());
-  EXPECT_EQ(AddStartLine(more, "b.ini", &arguments).message(), "b.ini: property a gets longer than 16 KiB");
+  EXPECT_EQ(AddStartLine(more, "b.ini", &arguments).message(), "b.ini: property a would be longer than 16 KiB");
   EXPECT_EQ(arguments.properties["a"].size(), 12000u);
 }
 

@@ -130,7 +130,8 @@ TEST_F(MarkersTest, AreLeftOnRecordAndRemoved) {
   struct stat about;
   ASSERT_EQ(stat((directory_ / ("data/" + std::string(kMarker))).c_str(), &about), 0);
   EXPECT_EQ(about.st_mode & 07777, 0644u);
-  EXPECT_THAT(Content(directory_ / ("data/" + std::string(kMarker))), HasSubstr("# Left by jettyfleet of node1 at 2"));
+  EXPECT_THAT(Content(directory_ / ("data/" + std::string(kMarker))), HasSubstr("# Created by jettyfleet on node1 at "
+                                                                                "2"));
   ASSERT_TRUE(RemoveMarkers(options_, kMarker).ok());
   EXPECT_FALSE(Marked("data"));
   EXPECT_FALSE(Marked("logs"));

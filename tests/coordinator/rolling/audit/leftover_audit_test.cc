@@ -96,7 +96,7 @@ std::vector<AuditTestCase> Cases() {
        "failed lease-timers node-01: systemd still has jettyfleet-undo-d-1-node-01-9.timer\n"},
       {"another_operations_timer",
        [](W w) { Left(w, "node-01")->mutable_lease_units()->add_names("jettyfleet-undo-d-12-node-01-9.timer"); },
-       "remark lease-timers node-01: systemd has jettyfleet-undo-d-12-node-01-9.timer, which belongs to another "
+       "remark lease-timers node-01: systemd unit jettyfleet-undo-d-12-node-01-9.timer belongs to another "
        "operation\n"},
       {"timers_unknown", [](W w) { Left(w, "node-01")->mutable_lease_units()->set_error("systemctl: exit 1"); },
        "unknown lease-timers node-01: systemctl: exit 1\n"},
@@ -135,7 +135,7 @@ std::vector<AuditTestCase> Cases() {
          Left(w, "node-01")->mutable_core_dumps(0)->set_count(2);
          Left(w, "node-01")->mutable_core_dumps(0)->set_newest("core.java.1");
        },
-       "failed core-dumps node-01: 2 core dumps in /var/lib/systemd/coredump since the operation began, the newest "
+       "failed core-dumps node-01: 2 core dumps in /var/lib/systemd/coredump since the operation began; the newest is "
        "core.java.1\n"},
       {"core_dumps_unknown",
        [](W w) {
@@ -192,7 +192,7 @@ std::vector<AuditTestCase> Cases() {
          Server(&w->view, "node-01")->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
          Hold(w->balancer()->report.add_leases(), "lb-server", "r-7");
        },
-       "remark load-balancers lb-01: server app/node-01 was ready and is now in maintenance, changed outside "
+       "remark load-balancers lb-01: server app/node-01 was ready and is now in maintenance; it was changed outside "
        "jettyfleet\n"},
       {"a_server_is_not_reported", [](W w) { w->balancer()->report.mutable_lb_servers()->DeleteSubrange(0, 1); },
        "unknown load-balancers lb-01: the state of server app/node-01 was not reported\n"},
