@@ -384,7 +384,7 @@ class CommandLine {
     CLI::Option* const stored =
         which->add_flag("--stored", given_.stored, "Use the last applied description instead of a file");
     which->require_option(1);
-    command->add_option("cluster", given_.cluster, "With --stored: the cluster, if there are several")->needs(stored);
+    command->add_option("cluster", given_.cluster, "With --stored: the cluster (optional if only one)")->needs(stored);
   }
 
   void AddChangeCommands() {

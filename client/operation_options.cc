@@ -87,8 +87,8 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
                     "if draining, stopping and starting may need more time; 2m for an injected fault)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
   AddDurationOption(start, "--drain-deadline",
-                    "Maximum time to wait for connections to close; applies once to the server's drain state and once "
-                    "to its maintenance state (default 20s, or longer with --drain-min and --drain-idle)",
+                    "Maximum time to wait for connections to close while the server is draining, and again while it is "
+                    "in maintenance (default 20s, or longer with --drain-min and --drain-idle)",
                     [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
@@ -116,8 +116,8 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
       "in 5s)");
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
-      "Maximum number of errors that real clients may get above the normal rate, as counted by HAProxy (default: 20; "
-      "not checked in drills of unplanned failures)");
+      "Maximum number of extra errors for real clients, on top of their normal error rate, as counted by HAProxy "
+      "(default: 20; not checked in drills of unplanned failures)");
   start.add_option_function<uint32_t>(
       "--budget-cut-connections", [spec](uint32_t value) { spec->mutable_budget()->set_cut_connections(value); },
       "Maximum number of connections, such as WebSockets, that may be cut because they are still open when the drain "
@@ -221,7 +221,8 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
   command
       .add_option_function<std::string>(
           "--target", [rollout](const std::string& text) { rollout->set_target(text); },
-          "Path at which the (first) archive or configuration is deployed; optional if the description specifies it")
+          "Where to deploy the archive or configuration (the first one, if you give several); optional if the "
+          "description specifies the path")
       ->excludes(restart);
 }
 
@@ -238,8 +239,8 @@ void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
-          "Maximum number of clusters to process in parallel (default 10); never more than --max-failed minus the "
-          "number of clusters that have failed")
+          "Maximum number of clusters to process in parallel (default 10). --max-failed also limits this: running "
+          "and failed clusters together never exceed --max-failed")
       ->check(CLI::Range(1, 1000));
   command
       .add_option_function<uint32_t>(

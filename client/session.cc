@@ -62,9 +62,9 @@ std::string Explain(const grpc::Status& status, const Settings& settings) {
                             settings.coordinator, " (--coordinator); check it with getent hosts");
       }
       return absl::StrCat("the coordinator cannot be reached: ", settings.coordinator, ": ", what,
-                          "; check that it is running (--coordinator) and that ",
+                          "; check that it is running at that address (--coordinator) and that ",
                           settings.insecure ? "it runs without TLS too (--insecure)"
-                                            : absl::StrCat(settings.certs, " belongs to its fleet (--certs)"));
+                                            : absl::StrCat(settings.certs, " is for the same fleet (--certs)"));
     case grpc::DEADLINE_EXCEEDED:
       if (HasStoppedWaiting(status)) {
         return absl::StrCat(what,
@@ -174,7 +174,7 @@ ExitCode Session::Fail(const grpc::Status& status) const {
 }
 
 ExitCode Session::FailMutation(const grpc::Status& status, absl::string_view look) const {
-  const absl::string_view hint = MayHaveBeenDone(status) ? "; the outcome is unknown, check it with: " : "";
+  const absl::string_view hint = MayHaveBeenDone(status) ? "; the outcome is unknown; check it with: " : "";
   return FailWith(console_, absl::StrCat(Explain(status, settings_), hint, hint.empty() ? "" : look),
                   ExitCodeOf(status));
 }

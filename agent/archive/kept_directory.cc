@@ -169,9 +169,8 @@ absl::Status KeptDirectory::CheckRoom(uint64_t bytes, absl::string_view what_for
   const uint64_t free = static_cast<uint64_t>(about.f_bavail) * about.f_frsize;
   if (free >= bytes + kKeepFreeBytes) return absl::OkStatus();
   return absl::ResourceExhaustedError(absl::StrCat("the disk that holds ", target_, " has ", free >> 20,
-                                                   " MiB free, and ",
-                                                   (bytes + kKeepFreeBytes) >> 20, " MiB are needed", what_for,
-                                                   "; free space there"));
+                                                   " MiB free, and ", (bytes + kKeepFreeBytes) >> 20, " MiB are needed",
+                                                   what_for, "; free space there"));
 }
 
 }  // namespace jettyfleet

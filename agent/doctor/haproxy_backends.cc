@@ -50,8 +50,8 @@ std::vector<HostFinding> ExamineBackends(const HaproxyConfiguration& configurati
   }
   if (!waiting.empty()) {
     findings.push_back(
-        {"HAProxy's backends", absl::StrCat("would keep clients waiting if a node lost power: ",
-                                            absl::StrJoin(waiting, ", ")),
+        {"HAProxy's backends",
+         absl::StrCat("would keep clients waiting if a node lost power: ", absl::StrJoin(waiting, ", ")),
          HostFinding::kNote,
          absl::StrCat("if a node loses power, its clients wait for 'timeout server' and then get 504. To prevent this, "
                       "add these settings to Jetty's backends (each request then opens a new connection): ",

@@ -147,10 +147,9 @@ class Examination {
     const CommandOutput version = hands_.run({"haproxy", "-v"});
     if (!version.status.ok() && !is_needed) return Add("HAProxy", "not installed here");
     if (!version.status.ok()) {
-      return Add(
-          "HAProxy", "not installed here", HostFinding::kNote,
-          absl::StrCat("if you use a different load balancer, set 'driver' in the description; otherwise run: ",
-                       Install("haproxy")));
+      return Add("HAProxy", "not installed here", HostFinding::kNote,
+                 absl::StrCat("if you use a different load balancer, set 'driver' in the description; otherwise run: ",
+                              Install("haproxy")));
     }
     Add("HAProxy", FirstLine(version));
     const HaproxyConfiguration main_file =

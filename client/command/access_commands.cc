@@ -26,7 +26,8 @@ namespace {
 
 constexpr std::size_t kMaxAuthorityBytes = 64 << 10;
 constexpr char kCannotBeDenied[] =
-    "agents and clients have no deny list, so they accept the certificate until it expires. If its key is stolen, follow "
+    "agents and clients have no deny list, so they accept the certificate until it expires. If its key is stolen, "
+    "follow "
     "\"Replace the authority\" in the manual (/usr/share/doc/jettyfleet/access.md)";
 
 absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelOfAuthority(const std::string& directory,
@@ -76,8 +77,8 @@ absl::Status CheckDeniable(const Session& session, const std::string& directory,
   // Authorities of version 0.1 kept no record.
   if (SerialOfCoordinator(session, directory) == *serial) return refusal("the coordinator's");
   PrintError(session.console(),
-             absl::StrCat(directory, "/issued does not record whose certificate ", *serial,
-                          " is. If it is a coordinator's or the web interface's, ", kCannotBeDenied));
+             absl::StrCat(directory, "/issued does not record the owner of certificate ", *serial,
+                          ". If it belongs to a coordinator or the web interface, ", kCannotBeDenied));
   return absl::OkStatus();
 }
 
@@ -111,12 +112,12 @@ ExitCode Tell(const Session& session, const std::string& directory, const std::v
   const grpc::Status told = v1::AccessService::NewStub(*channel)->DenyCertificates(context.get(), request, &response);
   if (!told.ok()) {
     session.Fail(told);
-    PrintError(console,
-               absl::StrCat("NOT IN FORCE: ", path, " was updated, but the coordinator ", settings.coordinator,
-                            " has not confirmed the change. Once the coordinator is reachable, run: jettyfleet pki ",
-                            allowed.empty() ? "deny" : "allow",
-                            " as before, with --coordinator HOST:PORT "
-                            "if that address is wrong"));
+    PrintError(console, absl::StrCat("NOT IN FORCE: ", path, " was updated, but the coordinator ", settings.coordinator,
+                                     " has not confirmed the change. Once the coordinator is reachable, repeat your "
+                                     "'jettyfleet pki ",
+                                     allowed.empty() ? "deny" : "allow",
+                                     "' command. Add --coordinator HOST:PORT "
+                                     "if that address is wrong"));
     return kExitUnreachable;
   }
   if (response.still_denied_size() > 0) {

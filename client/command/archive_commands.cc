@@ -141,7 +141,7 @@ absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path, v1::Relea
   archive.size = static_cast<uint64_t>(about.st_size);
   if (archive.size > kLargestArchiveBytes) {
     return absl::InvalidArgumentError(
-        absl::StrCat(path, " has ", archive.size, " bytes; the limit for an archive is ", kLargestArchiveBytes));
+        absl::StrCat(path, " is ", archive.size, " bytes; the limit for an archive is ", kLargestArchiveBytes));
   }
   const absl::StatusOr<CheckedRelease> checked = CheckRelease(archive.file.get(), path, kind);
   if (!checked.ok()) return checked.status();

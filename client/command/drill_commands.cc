@@ -137,7 +137,8 @@ ExitCode Abort(Session& session, const Arguments& arguments, const std::string& 
   if (const std::string& id = arguments.id; IsThroughFleet(id)) {
     return TellFleet(
         session, &WaveStub::AbortFleet, arguments,
-        absl::StrCat(id, " is stopping on the clusters in progress and will not start on any others; follow it: ",
+        absl::StrCat(id, " is stopping on the clusters where it is running, and will not start on any others; "
+                     "follow it: ",
                      FollowCommand("", id)));
   }
   auto request = RequestOf<v1::AbortOperationRequest>(arguments);

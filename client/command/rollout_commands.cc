@@ -160,7 +160,7 @@ ExitCode RunRolloutPause(Session& session, const Arguments& arguments) {
   }
   const auto request = RequestOf<v1::PauseOperationRequest>(arguments);
   return session.Change(&FleetStub::PauseOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {
-    return session.PrintLine(response, absl::StrCat("rollout ", id, " pauses before its next node and keeps the ",
+    return session.PrintLine(response, absl::StrCat("rollout ", id, " will pause before the next node and keep the ",
                                                     "cluster locked; resume it with: jettyfleet rollout resume"));
   });
 }

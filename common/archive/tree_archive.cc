@@ -130,7 +130,7 @@ class TreeReading {
       if (Has(parent.path, MemberType::kDirectory)) continue;
       if (types_.contains(parent.path))
         return BadMember(
-            path, "has a link or a file in place of a parent directory; add it to the archive under its real path");
+            path, "has a parent that is a link or file, not a directory; add it to the archive under its real path");
       if (absl::Status counted = Count(parent); !counted.ok()) return counted;
       if (absl::Status added = Add(parent, parent.type); !added.ok()) return added;
     }

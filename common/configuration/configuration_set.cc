@@ -28,7 +28,7 @@ std::string Shown(absl::string_view path) { return absl::CHexEscape(path.substr(
 absl::Status CheckFiles(const v1::ConfigurationSet& set) {
   if (set.files().empty() && !set.verbatim()) return absl::InvalidArgumentError("the configuration has no files");
   if (set.files_size() > kMostConfigurationFiles) {
-    return absl::InvalidArgumentError(absl::StrCat("the configuration has ", set.files_size(), " files, at most ",
+    return absl::InvalidArgumentError(absl::StrCat("the configuration has ", set.files_size(), " files; at most ",
                                                    kMostConfigurationFiles, " are allowed"));
   }
   std::set<std::string> files;
@@ -67,8 +67,8 @@ std::string SerializeConfiguration(v1::ConfigurationSet set) {
 
 absl::StatusOr<v1::ConfigurationSet> ParseConfiguration(absl::string_view content) {
   if (content.size() > kLargestConfigurationBytes) {
-    return absl::InvalidArgumentError(absl::StrCat("the configuration has ", content.size() >> 20, " MiB, at most ",
-                                                   kLargestConfigurationBytes >> 20, " are allowed"));
+    return absl::InvalidArgumentError(absl::StrCat("the configuration is ", content.size() >> 20, " MiB; the limit is ",
+                                                   kLargestConfigurationBytes >> 20, " MiB"));
   }
   if (!absl::ConsumePrefix(&content, kBeginning)) return absl::InvalidArgumentError("this is not a configuration");
   v1::ConfigurationSet set;
@@ -82,7 +82,7 @@ absl::StatusOr<v1::ConfigurationSet> ParseConfiguration(absl::string_view conten
 absl::Status CheckConfigurationPath(absl::string_view path) {
   if (path.empty() || path.size() > kLongestConfigurationPath) {
     return absl::InvalidArgumentError(absl::StrCat("path '", Shown(path), "' has ", path.size(),
-                                                   " characters; it may have 1 to ", kLongestConfigurationPath));
+                                                   " characters; the length must be 1 to ", kLongestConfigurationPath));
   }
   for (const absl::string_view part : absl::StrSplit(path, '/')) {
     const bool printable =
@@ -125,7 +125,7 @@ absl::Status CheckPushedConfiguration(absl::string_view content) {
                                         [](const v1::ConfigurationFile& file) { return file.has_owner(); });
   if (!set->verbatim() && !names_owners) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the configuration sets file owners, or is flagged as a copy of a node's own files, which is not allowed in an "
+      "the configuration sets file owners or is marked as a copy taken from a node. Neither is allowed in an "
       "upload; push the directory with 'jettyfleet archive push FOLDER'");
 }
 

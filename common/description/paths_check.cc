@@ -68,7 +68,7 @@ void CheckStore(const Spot& at, const Sessions& sessions) {
   if (sessions.affinity() == Sessions::AFFINITY_NONE && sessions.store() == Sessions::STORE_FILE) {
     at["store"].Fail(
         "Jetty reads a file store only at startup, so running nodes cannot share sessions through it; use affinity "
-        "cookie or worker-name, or store jdbc");
+        "cookie or worker-name, or set 'store: jdbc'");
   }
   if (sessions.store() == Sessions::STORE_NONE || sessions.store() == Sessions::STORE_APPLICATION) {
     if (sessions.cache_null()) at["cache_null"].Fail("with this store Jetty has no sessions to cache; remove the key");

@@ -19,7 +19,7 @@ constexpr std::size_t kPemLimitBytes = 64 << 10;
 // Both ways, since the machines' clocks never agree.
 constexpr absl::Duration kVoiceLasts = absl::Minutes(10);
 constexpr char kDenyListHead[] =
-    "# Serials of certificates that the coordinator refuses, one a line, in hexadecimal; '#' begins a comment.\n";
+    "# Serial numbers of certificates that the coordinator refuses, one per line, in hex; '#' begins a comment.\n";
 
 struct NewFile {
   std::string path;

@@ -25,8 +25,7 @@ constexpr char kTime[] = "%Y-%m-%dT%H:%M:%SZ";
 constexpr char kNames[] = "  # dns: ";
 // Some 100,000 certificates.
 constexpr std::size_t kMostBytes = 16 << 20;
-constexpr char kHead[] =
-    "# Certificates that this authority has issued: serial, whose it is, until when it is valid.\n";
+constexpr char kHead[] = "# Certificates issued by this CA: serial number, owner, expiry.\n";
 
 std::string PathIn(const std::string& directory) { return directory + "/issued"; }
 

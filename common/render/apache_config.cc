@@ -52,7 +52,7 @@ std::string ApacheTlsLines(const v1::HealthDescription& health) {
       "    SSLProxyCheckPeerExpire off\n";
   if (health.client_certificate().empty()) return lines;
   return absl::StrCat(lines,
-                      "    # Write the certificate that the nodes ask for and its key to this file, with mode 600.\n",
+                      "    # The nodes require a client certificate. Put it and its key in this file (mode 600).\n",
                       "    SSLProxyMachineCertificateFile jettyfleet/", health.client_certificate(), ".pem\n");
 }
 
@@ -80,14 +80,14 @@ std::string ApacheMembersFile(const ProxiedBackend& backend) {
   const v1::HealthDescription& health = backend.resource.health();
   std::string text =
       absl::StrCat(ConfigFileHeading(backend.name + ".members"),
-                   "# jettyfleet changes the parameter \"status\" here, and keeps everything else.\n"
-                   "# Each request gets a new connection, and goes to another member if that cannot be opened.\n");
+                   "# jettyfleet changes only the \"status\" parameter in this file.\n"
+                   "# Each request gets a new connection. If Apache cannot connect, it tries another member.\n");
   std::string check = "TCP";
   if (ApacheCanRequestHealth(backend.resource)) {
     check = absl::StrCat(health.method().empty() ? "GET" : health.method(), " hcuri=", health.path(),
                          " hcexpr=jettyfleet", health.status());
   } else {
-    text += "# Apache cannot send the described health request, so its checks only connect.\n";
+    text += "# Apache cannot send the description's health request, so it uses plain TCP checks.\n";
   }
   for (const ProxiedServer& server : backend.servers) {
     if (server.name != server.node) absl::StrAppend(&text, "# name=", server.name, "\n");

@@ -64,7 +64,7 @@ std::string Short(const std::string& sha256) { return sha256.substr(0, kDigestSh
 std::string MarkWords(const v1::MarkReleases& marks) {
   std::vector<std::string> words;
   for (const v1::NodeMark& node : marks.nodes()) {
-    words.push_back(node.release().empty() ? absl::StrCat(node.node(), " has no release that may serve")
+    words.push_back(node.release().empty() ? absl::StrCat(node.node(), " has no permitted release")
                                            : absl::StrCat(node.node(), " has ", Short(node.release())));
   }
   std::vector<std::string> allowed;
@@ -204,7 +204,7 @@ Cell Predicted(const v1::TransitionPredicted& record) {
 }
 
 Cell Audited(const v1::AuditEnded& audit) {
-  const std::string what = audit.node().empty() ? "audit at the end" : absl::StrCat(audit.node(), ": audit");
+  const std::string what = audit.node().empty() ? "final audit" : absl::StrCat(audit.node(), ": audit");
   const auto has_passed = [](const v1::AuditFinding& one) { return one.verdict() == v1::AuditFinding::VERDICT_PASSED; };
   const int others = audit.findings_size() - absl::c_count_if(audit.findings(), has_passed) + audit.surprises_size();
   if (others == 0) return {absl::StrCat(what, " passed"), Tone::kGood};
@@ -357,7 +357,7 @@ Cell EventWords(const v1::JournalRecord& event) {
     case v1::JournalRecord::kUnitFailed:
       return {absl::StrCat(event.unit_failed().node(), ": ", DescribeUnitFailure(event.unit_failed())), Tone::kBad};
     case v1::JournalRecord::kAuditBegan:
-      return {"audit at the end begins"};
+      return {"final audit begins"};
     case v1::JournalRecord::kAuditEnded:
       return Audited(event.audit_ended());
     case v1::JournalRecord::kNodeEnded:

@@ -138,24 +138,23 @@ std::string CredentialsNote(const v1::HealthDescription& health, const std::set<
   if (health.credentials().empty()) return "";
   if (!variables.empty()) {
     return absl::StrCat(
-        "    # The description omits the credentials. Write these lines to a file with mode 600, and name the file in "
-        "a\n"
+        "    # The credentials are not in the description. Put the lines below in a file (mode 600), and load it "
+        "from a\n"
         "    # drop-in of haproxy.service: EnvironmentFile=FILE\n    #     ",
         absl::StrJoin(variables, "='TEXT'\n    #     "),
         "='TEXT'\n"
-        "    # HAProxy encodes nothing: in a header write % as %%, and in the data write TEXT as it has to be sent.\n");
+        "    # HAProxy does not encode TEXT. For a header, write % as %%. For the body, use the exact text to send.\n");
   }
-  return absl::StrCat("    # The description omits the password. Write ", VariableOf(health),
+  return absl::StrCat("    # The password is not in the description. Write ", VariableOf(health),
                       "=TEXT to a file with mode 600, where TEXT is the output of\n"
-                      "    # `printf USER:PASSWORD | base64`, and name the file in a drop-in of haproxy.service: "
+                      "    # `printf USER:PASSWORD | base64`. Load that file from a drop-in of haproxy.service: "
                       "EnvironmentFile=FILE\n");
 }
 
 std::string CertificateNote(const v1::HealthDescription& health) {
   if (health.client_certificate().empty()) return "";
-  return absl::StrCat(
-      "    # The description omits the certificate that the nodes ask for. Write it and its key to\n    # ",
-      CertificateFile(health), ", with mode 600.\n");
+  return absl::StrCat("    # The nodes require a client certificate. Write the certificate and its key to\n    # ",
+                      CertificateFile(health), ", with mode 600.\n");
 }
 
 // Returns the line that sends the agents' request, after the notes on what it needs.
@@ -223,9 +222,9 @@ absl::StatusOr<std::string> AffinityLines(const Backend& backend) {
   }
   const std::string& cookie = sessions.cookie();
   std::string lines =
-      "    # Jetty ends the session id with its worker name, which has to be the node's name. A server that is "
-      "drained\n"
-      "    # still receives its sessions' requests; one that is down or in maintenance does not.\n";
+      "    # Jetty appends its worker name to the session id. The worker name must be the node's name. A drained "
+      "server\n"
+      "    # still receives requests for its existing sessions; a server that is down or in maintenance does not.\n";
   for (const auto& [node, server] : backend.servers) {
     if (absl::StrContains(node, '.')) {
       return Refused(absl::StrCat("resources.", backend.resource.name(), ".sessions.affinity"),
@@ -261,8 +260,8 @@ absl::StatusOr<std::string> RenderBackend(const Backend& backend) {
       "\n"
       "    mode http\n"
       "    balance roundrobin\n"
-      "    # A node without power closes no connection. HAProxy notices that within 3 s, and sends the request to\n"
-      "    # another node if it had not arrived, or was GET or HEAD. A JVM that pauses keeps its requests. Do not add\n"
+      "    # A node that loses power leaves its connections open. HAProxy notices within 3 s, and retries GET, HEAD\n"
+      "    # and undelivered requests on another node. A JVM pause does not cause a retry. Do not add\n"
       "    # a TCP user timeout to the servers: it breaks uploads that the application does not read at once.\n"
       "    ",
       absl::StrJoin(kPowerCutSettings, "\n    "),

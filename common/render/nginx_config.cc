@@ -78,12 +78,12 @@ std::string NginxAffinityMaps(const ProxiedBackend& backend) {
   if (backend.affinity == v1::SessionsDescription::AFFINITY_NONE) return "";
   const bool own_cookie = backend.affinity == v1::SessionsDescription::AFFINITY_COOKIE;
   std::string keys = absl::StrCat(
-      "# Each key hashes to one server's address, so render again if an address or port changes.\n"
-      "# Clients without a key are distributed in turn.\n"
+      "# Each key below hashes to one server's address. Regenerate this file if an address or port changes.\n"
+      "# Clients without a key are distributed round-robin.\n"
       "map $http_cookie ",
       NginxVariable(backend, "key"), " {\n");
   std::string cookies = absl::StrCat(
-      "# The cookie is set if it does not name the server that answered.\n"
+      "# Set the cookie, unless the client's cookie already points to the server that answered.\n"
       "map \"",
       NginxVariable(backend, "key"), " $upstream_addr\" ", NginxVariable(backend, "cookie"), " {\n");
   for (const ProxiedServer& server : backend.servers) {
@@ -121,16 +121,15 @@ std::string NginxTlsLines(const v1::HealthDescription& health) {
   }
   if (health.client_certificate().empty()) return lines;
   const std::string file = absl::StrCat("jettyfleet/", health.client_certificate(), ".pem;\n");
-  return absl::StrCat(lines,
-                      "# Write the certificate that the nodes ask for and its key to this file, with mode 600.\n",
+  return absl::StrCat(lines, "# The nodes require a client certificate. Put it and its key in this file (mode 600).\n",
                       "proxy_ssl_certificate ", file, "proxy_ssl_certificate_key ", file);
 }
 
 std::string NginxLocationFile(const ProxiedBackend& backend) {
   std::string text = absl::StrCat(
       ConfigFileHeading(backend.name + ".proxy"),
-      "# Include this file in a location. Repeat the add_header and proxy_set_header lines of outer blocks there:\n"
-      "# nginx does not inherit them into a block that has its own.\n");
+      "# Include this file in a location block. Copy any add_header and proxy_set_header lines from outer blocks\n"
+      "# into that block, because a block with its own such lines does not inherit them.\n");
   absl::StrAppend(&text, "proxy_pass ", backend.tls ? "https://" : "http://", backend.name, ";\n", kNginxProxySettings);
   absl::StrAppend(&text, "proxy_set_header Host ", NginxVariable(backend, "host"), ";\n");
   absl::StrAppend(&text, "proxy_set_header Upgrade ", NginxVariable(backend, "upgrade"), ";\n");
@@ -144,7 +143,7 @@ std::string NginxLocationFile(const ProxiedBackend& backend) {
 absl::StatusOr<std::string> NginxFiles(const ProxiedBackend& backend) {
   std::string servers =
       absl::StrCat(ConfigFileHeading(backend.name + ".servers"),
-                   "# jettyfleet adds and removes the parameter \"down\" here, and keeps everything else.\n");
+                   "# jettyfleet adds and removes the \"down\" parameter in this file, and changes nothing else.\n");
   for (const ProxiedServer& server : backend.servers) {
     if (backend.affinity == v1::SessionsDescription::AFFINITY_COOKIE && !server.has_ip_address) {
       return CannotRender(

@@ -67,8 +67,8 @@ Part Drills(const v1::YearReport& report) {
     }
   }
   return {"Drills",
-          "Return time runs from when a node was allowed back into service until it received traffic from its load "
-          "balancer.",
+          "The return time is how long a node took to receive traffic from its load balancer after being allowed back "
+          "into service.",
           std::move(table), "No cluster was drilled."};
 }
 

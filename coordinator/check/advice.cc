@@ -71,7 +71,7 @@ Advice Advise(const CheckInput& input, const Verdict& verdict, absl::FunctionRef
   Advice advice{.commands = choice.commands, .untried = choice.untried};
   for (const std::string& rejection : choice.rejections) {
     advice.lines.push_back(
-        absl::StrCat(choice.commands.empty() ? "no command is offered: " : "not offered: ", rejection));
+        absl::StrCat(choice.commands.empty() ? "no command is offered: " : "rejected alternative: ", rejection));
   }
   if (!choice.explanation.empty()) advice.lines.push_back(choice.explanation);
   if (!choice.cause_found && !verdict.if_cause_unknown.empty()) advice.lines.push_back(verdict.if_cause_unknown);

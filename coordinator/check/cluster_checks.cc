@@ -334,7 +334,7 @@ std::vector<Check> ClusterChecks() {
        "end maintenance mode when work on the cluster is finished", Maintenance, nullptr},
       {"cluster.quorum-margin", v1::SEVERITY_WARNING, "Quorum survives the loss of a node",
        "the votes and flags that corosync-quorumtool reports",
-       "If the cluster has no votes to spare, one more node failure loses quorum and stops every instance.",
+       "If the cluster has no votes to spare, it loses quorum when one more node fails, and every instance stops.",
        "bring back missing nodes; 'corosync-quorumtool -s' lists the current members", QuorumMargin, nullptr},
       {"cluster.fencing", v1::SEVERITY_FATAL, "Fencing is enabled and a fence device is started",
        "the property stonith-enabled, stonith resources in the CIB, and their state in crm_mon",

@@ -25,7 +25,7 @@ bool IsHaproxy(const v1::LoadBalancerDescription& described) { return &KindOf(de
 Seen UploadsTo(const Backend& backend, const v1::LbServerFact& server, const std::string& /*node*/) {
   if (!IsHaproxy(*backend.described)) return Good("");
   if (!server.has_user_timeout())
-    return NotSeen("has an unknown tcp-ut: the agent is too old or cannot read HAProxy's configuration");
+    return NotSeen("has an unknown tcp-ut setting: the agent is too old or cannot read HAProxy's configuration");
   const absl::Duration timeout = FromProto(server.user_timeout());
   if (!BreaksSlowUploads(timeout, FromProto(server.server_timeout()))) return Good("");
   return Bad(absl::StrCat("has tcp-ut ", absl::ToInt64Milliseconds(timeout), "ms"));
@@ -111,8 +111,8 @@ Check UploadsCheck() {
           v1::SEVERITY_WARNING,
           "HAProxy does not abort uploads when the application is slow to read them",
           "the 'tcp-ut' and 'timeout server' settings in HAProxy's configuration files",
-          "With tcp-ut, an upload to a healthy node fails if busy threads or a JVM pause delay the application for "
-          "longer than that timeout.",
+          "With tcp-ut, an upload to a healthy node fails if the application stalls for longer than that timeout, "
+          "for example because of busy threads or a JVM pause.",
           "remove tcp-ut from the server lines, add the suggested lines to the backend, and reload HAProxy",
           Uploads,
           nullptr};

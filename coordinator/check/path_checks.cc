@@ -269,7 +269,7 @@ std::string WhyOwn(const v1::ResourceInspection& inspected, const std::string& p
   if (std::any_of(targets.begin(), targets.end(), goes_there))
     return "a release deployed to one node would be deployed to all nodes at once";
   if (!targets.empty() && path == absl::StrCat(inspected.runtime().jetty_base(), "/work")) {
-    return "all nodes would serve the release that one node unpacks in the shared directory";
+    return "as soon as one node unpacked a release in the shared directory, all nodes would serve it";
   }
   const bool has_sessions =
       std::any_of(inspected.paths().begin(), inspected.paths().end(), [&path](const v1::PathFact& fact) {

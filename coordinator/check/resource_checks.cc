@@ -318,7 +318,7 @@ Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& reso
       verdict.evidence.emplace_back(
           "", absl::StrCat(order.constraint, ": ", order.then, " is ordered after the promotion of ", order.first,
                            ": all instances of the dependent clone restart when another node is promoted. With "
-                           "interleave=true, that clone would run only on the promoted node"));
+                           "interleave=true, the dependent clone would run only on the promoted node"));
       continue;
     }
     verdict.evidence.emplace_back(
@@ -379,8 +379,8 @@ std::vector<Check> ResourceChecks() {
        "order constraints between clones, and the interleave setting of the dependent ('then') clone",
        "Without interleave, all instances of the dependent ('then') clone restart whenever the 'first' clone starts on "
        "any node, for example when a node returns.",
-       "set interleave=true on the dependent clone if both clones run on the same nodes and the order constraint waits "
-       "for a start, not a promotion. Otherwise, make the constraint optional",
+       "if both clones run on the same nodes and the order constraint waits for a start (not a promotion), "
+       "set interleave=true on the dependent clone. Otherwise, make the constraint optional",
        nullptr, Interleaved},
   };
 }

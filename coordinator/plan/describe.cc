@@ -353,8 +353,8 @@ class Describer {
       const MaybeProblem problem = FindProblem(description());
       if (!problem.has_value() || !absl::StartsWith(problem->path, "load_balancers[")) continue;
       description().mutable_load_balancers()->RemoveLast();
-      Remark(absl::StrCat("load balancer ", known.host(), ", backend ", known.backend(),
-                          ", from the stored description is left out: ", problem->what));
+      Remark(absl::StrCat("load balancer ", known.host(), " (backend ", known.backend(),
+                          ") from the stored description is left out: ", problem->what));
     }
   }
 

@@ -290,8 +290,9 @@ void PlanReleases(const std::vector<HoldingRule>& rules, const std::string& clon
     v1::Action& action = plan->Add(
         absl::StrCat("remove the location rule ", rule.mark, ", so that ", nodes, " may serve the installed release"),
         absl::StrCat(rule.mark, " keeps ", clone, " off ", nodes,
-                     " until a required release is installed, but no rollout will install one: the rule does not "
-                     "identify a single release of any archive or configuration in the description"));
+                     " until a required release is installed. No rollout will install it, because the rule either "
+                     "matches no archive or configuration in the description, or allows several versions of a "
+                     "configuration"));
     action.mutable_remove_location()->set_id(rule.mark);
   }
 }

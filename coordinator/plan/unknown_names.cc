@@ -37,7 +37,7 @@ void WarnOfNodesWithoutServer(const v1::ClusterDescription& description, const v
       if (balancer.servers().contains(node)) continue;
       plan->remarks.push_back(absl::StrCat(resource.name(), " on ", node,
                                            " cannot be drained, because the description "
-                                           "gives that node no server on load balancer ",
+                                           "lists no server for that node on load balancer ",
                                            balancer.host(), "; add ", node, " to 'servers'"));
     }
   }

@@ -137,9 +137,10 @@ absl::Status CheckComesBack(const ClusterView& view, const std::string& node, ab
     if (state == v1::LbServerFact::SERVER_STATE_ENABLED) continue;
     return absl::FailedPreconditionError(
         absl::StrCat(server.Name(), " is serving clients, but ", node, " fails its local health check (",
-                     WhatItAnswered(view, *server.resource, node), "). If the node were drained, "
-                     "'jettyfleet route restore --why TEXT ", node,
-                     "' could not bring it back. Compare 'jettyfleet status' with 'health' in the description"));
+                     WhatItAnswered(view, *server.resource, node),
+                     "). If the node were drained, "
+                     "'jettyfleet route restore --why TEXT ",
+                     node, "' could not bring it back. Compare 'jettyfleet status' with 'health' in the description"));
   }
   return absl::OkStatus();
 }

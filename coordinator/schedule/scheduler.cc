@@ -274,11 +274,11 @@ v1::DrillSpec Scheduler::SpecOf(const v1::ScheduleDescription& schedule, const v
   spec.set_schedule(schedule.name());
   *spec.mutable_closes_at() = opening.closes_at();
   spec.set_who(opening.by().empty() ? absl::StrCat("schedule ", schedule.name()) : opening.by());
-  spec.set_why(absl::StrCat("the window that opened at ",
-                            TimeText(FromProto(opening.opens_at()), ZoneOf(schedule, around.zone)),
-                            schedule.has_fencing() ? absl::StrCat("; fencing allowed by ", schedule.fencing().by(),
-                                                                  ": ", schedule.fencing().reason())
-                                                   : ""));
+  spec.set_why(absl::StrCat(
+      "the window that opened at ", TimeText(FromProto(opening.opens_at()), ZoneOf(schedule, around.zone)),
+      schedule.has_fencing()
+          ? absl::StrCat("; fencing allowed by ", schedule.fencing().by(), ": ", schedule.fencing().reason())
+          : ""));
   FillDefaults(description_, around.times, &spec);
   const auto nodes = around.nodes.find(spec.resource());
   // Whoever is DC takes part in a loss of the DC.

@@ -230,7 +230,7 @@ TEST_F(CliTest, ADrillMayWaitForWhatIsRunning) {
 TEST_F(CliTest, AMutationWithoutAnAnswerMayHaveBeenDone) {
   service().status = grpc::Status(grpc::UNAVAILABLE, "gone");
   EXPECT_THAT(Ask({"drill", "start", "--scenario", "evict"}).err,
-              HasSubstr("the outcome is unknown, check it with: jettyfleet drill list"));
+              HasSubstr("the outcome is unknown; check it with: jettyfleet drill list"));
   service().status = grpc::Status(grpc::FAILED_PRECONDITION, "operation d-7 of operator bob holds cluster blue");
   EXPECT_EQ(Ask({"drill", "start", "--scenario", "evict"}).err,
             "jettyfleet: operation d-7 of operator bob holds cluster blue\n");

@@ -292,7 +292,7 @@ TEST_F(RolloutTest, APause) {
   HaveHistory();
   const Outcome paused = Ask({"pause", "--why", "lunch"});
   EXPECT_EQ(paused.code, 0) << paused.err;
-  EXPECT_THAT(paused.out, HasSubstr("rollout ro-2 pauses before its next node"));
+  EXPECT_THAT(paused.out, HasSubstr("rollout ro-2 will pause before the next node"));
   EXPECT_EQ(service().paused.operation_id(), "ro-2");
   EXPECT_EQ(service().paused.why(), "lunch");
   EXPECT_EQ(Ask({"resume", "ro-1"}).out, "rollout ro-1 continues with its next node\n");

@@ -360,10 +360,9 @@ Task<bool> MaintenanceRun::Reboot() {
   }
   TellWait("");
   fact().set_reboot_due(v1::ANSWER_YES);
-  Fail(absl::StrCat("the reboot was still being refused after ", absl::FormatDuration(kRebootPatience),
-                    ": systemctl reboot: ", why,
-                    "; once nothing blocks the reboot, run: jettyfleet rollout start --task reboot --node ",
-                    record_.node()));
+  Fail(absl::StrCat(
+      "the reboot was still being refused after ", absl::FormatDuration(kRebootPatience), ": systemctl reboot: ", why,
+      "; once nothing blocks the reboot, run: jettyfleet rollout start --task reboot --node ", record_.node()));
   co_return Enter(Fact::PHASE_JOINING);
 }
 
@@ -407,8 +406,7 @@ void MaintenanceRun::TellWait(absl::string_view why) {
 
 void MaintenanceRun::NoteLimit() {
   if (!fact().has_due_at() || clock_.WallNow() < FromProto(fact().due_at()) || !fact().problem().empty()) return;
-  fact().set_problem(
-      "the task has exceeded its time limit; it is not killed, because it may be installing packages");
+  fact().set_problem("the task has exceeded its time limit; it is not killed, because it may be installing packages");
   Save();
 }
 

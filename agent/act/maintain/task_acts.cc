@@ -158,8 +158,7 @@ Task<v1::ActionResult> MaintainNode(Cib& cib, std::string state_dir, std::string
   const bool is_same = before.ok() && before->maintenance().operation_id() == operation_id;
   if (before.ok() && !IsOver(*before) && !is_same) {
     co_return Refused(absl::StrCat("task ", before->maintenance().task(), " of operation ",
-                                   before->maintenance().operation_id(),
-                                   " is still under way on this node"));
+                                   before->maintenance().operation_id(), " is still under way on this node"));
   }
   if (!is_same) {
     const absl::StatusOr<std::string> program =

@@ -125,12 +125,12 @@ class Gate : private GateParts {
                             by_hand ? absl::StrCat(", ", WhoHasIt(host->second.report.maintenance())) : ""));
       } else if (node.standby_onfail() || (node.standby() && !MayStandBy(view_.description, node.name()))) {
         if (!node.standby_onfail() && MayDoTaskIn(node.name())) continue;
-        Refuse(absl::StrCat("node ", node.name(), " is in standby",
-                            HasTask(op_.spec)
-                                ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
-                                               " --only cluster.nodes'), or update only that node with --node ",
-                                               node.name())
-                                : ""));
+        Refuse(absl::StrCat(
+            "node ", node.name(), " is in standby",
+            HasTask(op_.spec)
+                ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
+                               " --only cluster.nodes'), or update only that node with --node ", node.name())
+                : ""));
       } else if (node.maintenance() && !MayStandBy(view_.description, node.name())) {
         Refuse(absl::StrCat("node ", node.name(), " is in maintenance"));
       } else if (node.shutdown()) {

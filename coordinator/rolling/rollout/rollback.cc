@@ -151,9 +151,8 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   TakeBack(rollout, &spec);
   for (const Operation& part : earlier) TakeBack(part, &spec);
   if (spec.nodes().empty()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("rollout ", rollout.id,
-                     " did not change the archive on any node: there is nothing to go back to"));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "rollout ", rollout.id, " did not change the archive on any node: there is nothing to go back to"));
   }
   KeepUnchanged(rollout.spec.rollout(), &spec);
   return spec;

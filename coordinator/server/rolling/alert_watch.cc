@@ -16,8 +16,10 @@ constexpr int kMostNamedAlerts = 5;
 constexpr std::size_t kMostSeriesBytes = 128 << 10;
 
 std::string QueryProblem(const v1::AlertsDescription& alerts, absl::string_view key, absl::string_view why) {
-  return absl::StrCat("Prometheus at ", alerts.prometheus(), " gave no usable result for "
-                      "the query in alerts.", key, ": ", why);
+  return absl::StrCat("Prometheus at ", alerts.prometheus(),
+                      " gave no usable result for "
+                      "the query in alerts.",
+                      key, ": ", why);
 }
 
 // Returns the nodes to put in place of "${node}". The empty name stands for no node.

@@ -115,7 +115,8 @@ void HostsOut::RestoreRecord(const ClusterView& view, const HostView& node) {
                                    "The record was restored, and the node stays "
                                    "out of service until you run 'jettyfleet node back ",
                                    host, "'")
-                    : absl::StrCat(host, " has lost the record that it was taken out with 'node out'. "
+                    : absl::StrCat(host,
+                                   " has lost the record that it was taken out with 'node out'. "
                                    "The record could not be restored (",
                                    result.message(), "); restart its agent to try again"));
   };

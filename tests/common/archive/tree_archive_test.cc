@@ -61,7 +61,7 @@ TEST(TreeArchiveTest, RefusesWhatLeavesTheTree) {
       {{{"app/a"}, Link("app/up", "../app/a")}, "does not resolve to a path inside the archive"},
       {{{"app/a"}, Link("app/d/top", ".."), Link("app/d/out", "top/..")}, "'app/d/out' is a link"},
       {{{"app/a"}, Link("app/loop", "loop")}, "does not resolve to a path inside the archive"},
-      {{Link("app/etc", "/etc"), {"app/etc/passwd"}}, "has a link or a file in place of a parent directory"},
+      {{Link("app/etc", "/etc"), {"app/etc/passwd"}}, "has a parent that is a link or file, not a directory"},
       {{Link("app/a", "/etc/passwd"), {"app/a"}}, "appears twice"},
       {{{.path = "app/a", .hardlink = "/etc/passwd"}}, "is a hard link"},
       {{{.path = "app/a", .type = AE_IFIFO}}, "device, pipe or socket"},

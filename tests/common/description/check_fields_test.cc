@@ -124,7 +124,7 @@ TEST(CheckFieldsTest, EveryMistakeNamesFileLineKeyAndReason) {
       {"[/run/jetty9]", "[/run/jetty9, /run//jetty9/]",
        R"(key "resources[0].paths.volatile[1]": /run//jetty9/ is given twice; remove one)"},
       {"min_free_percent: 10", "min_free_percent: 0",
-       R"(f.yaml:8:56: key "resources[0].paths.min_free_percent": must be 1 to 99; to require no free space, silence the check)"},
+       R"(f.yaml:8:56: key "resources[0].paths.min_free_percent": must be 1 to 99; to ignore free space, silence)"},
       {"min_free_percent: 10", "min_free_percent: 100",
        R"(f.yaml:8:38: key "resources[0].paths.min_free_percent": 100 is out of range; use 0 to 99)"},
       {"min_free_percent: 10", "min_free: 10",

@@ -768,7 +768,7 @@ TEST(Checks, AReleaseAndSessionsNeedDirectoriesOfTheirOwn) {
             "to one node would be deployed to all nodes at once");
   EXPECT_THAT(shared("/srv/conf", release, kFound, "/srv/conf"), HasSubstr("would be deployed to all nodes at once"));
   EXPECT_THAT(shared("/srv/work", release, kFound),
-              HasSubstr("the release that one node unpacks in the shared directory"));
+              HasSubstr("one node unpacked a release in the shared directory"));
   EXPECT_EQ(shared("/srv/work", {}, kFound), "") << "nothing new is unpacked";
   EXPECT_EQ(shared("/srv/logs", release, kFound), "") << "check tells of it";
   EXPECT_THAT(shared("/srv/sessions", {}, v1::PathFact::SOURCE_SESSION_STORE, "/srv/sessions"), HasSubstr("503"));

@@ -246,7 +246,7 @@ schedules:
   EXPECT_EQ(result.description.labels().at("site"), "lab");
   ASSERT_EQ(result.description.checks_size(), 1);
   EXPECT_EQ(result.description.checks(0).id(), "cluster.fencing");
-  EXPECT_THAT(result.remarks, Contains(HasSubstr("load balancer lb-01, backend be-gone")));
+  EXPECT_THAT(result.remarks, Contains(HasSubstr("load balancer lb-01 (backend be-gone)")));
   EXPECT_THAT(result.remarks,
               Contains(HasSubstr("resource gone of the stored description does not exist in the cluster")));
   EXPECT_THAT(result.remarks, Not(Contains(HasSubstr("guess"))));

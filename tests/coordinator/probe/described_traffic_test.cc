@@ -115,7 +115,8 @@ TEST(DescribedTrafficTest, FailuresNameTheStatusAndKeepTheirKind) {
   const v1::TrafficSummary summary = RunTraffic(server, "");
   EXPECT_EQ(summary.failures_by_kind().at("status_4xx"), summary.failures());
   EXPECT_THAT(FailuresByCause(summary), ElementsAre(Pair("status 401", summary.failures())));
-  EXPECT_EQ(summary.first_wrong_response(), "GET / returned 401; if the request needs a login, set traffic.credentials");
+  EXPECT_EQ(summary.first_wrong_response(),
+            "GET / returned 401; if the request needs a login, set traffic.credentials");
 }
 
 TEST(DescribedTrafficTest, StatusAndTextDecide) {

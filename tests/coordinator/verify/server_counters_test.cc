@@ -48,7 +48,8 @@ TEST_F(ServerCountersTest, ShowWhichNodesHaveAnswered) {
     v1::Answer passed;
     const char* detail;
   } cases[] = {
-      {{112, 112, 112}, v1::ANSWER_YES,
+      {{112, 112, 112},
+       v1::ANSWER_YES,
        "(node-01 12, node-02 12, node-03 12); these counts come from the load balancer"},
       {{118, 100, 118}, v1::ANSWER_NO, "no response from node-02"},
       {{136, 100, 100}, v1::ANSWER_UNSPECIFIED, "pins the coordinator's requests to node-01"},
