@@ -111,7 +111,7 @@ absl::StatusOr<std::string> PageSessions::SignIn(const std::string& word, absl::
   std::string secret = RandomHex(kSecretDigits);
   const std::string digest = DigestOf(secret);
   if (const absl::Status stored = notes_.Put(absl::StrCat(kNotes, digest), holder.SerializeAsString()); !stored.ok()) {
-    LogWarning(absl::StrCat("a session of the web interface could not be stored, and ends when the coordinator stops: ",
+    LogWarning(absl::StrCat("a web session could not be saved and will be lost when the coordinator stops: ",
                             stored.message()));
   }
   sessions_[digest] = std::move(holder);

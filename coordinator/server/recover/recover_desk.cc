@@ -56,7 +56,9 @@ void RecoverDesk::Tell(const ClusterView& view, const RecoverWatch::Failure& fai
   order.run = std::make_unique<ActionList>(std::vector<RouteStep>{std::move(tell)});
   order.may_be_aborted = false;
   order.ended = [this, cluster, node = failure.node](const absl::Status& status) {
-    if (!status.ok()) events_.Add(cluster, node, absl::StrCat("Pacemaker was not told that ", status.message()));
+    if (!status.ok()) {
+      events_.Add(cluster, node, absl::StrCat("could not report a failure to Pacemaker: ", status.message()));
+    }
     if (const auto watched = clusters_.find(cluster); watched != clusters_.end()) watched->second.tells = false;
     steps_.Post(cluster);
   };
