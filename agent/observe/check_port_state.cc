@@ -34,7 +34,7 @@ std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::W
       now - state.changed_at < notices_within) {
     return {Fact::SERVER_STATE_AWAITS_CHECK, "but the load balancer may not have noticed yet"};
   }
-  return {Fact::SERVER_STATE_ENABLED, "and is receiving health checks"};
+  return {Fact::SERVER_STATE_ENABLED, "and receiving health checks"};
 }
 
 }  // namespace

@@ -79,7 +79,7 @@ void CheckNotifyFile(absl::string_view bytes, FileDiagnostics* diagnostics) { Re
 // systemd reads this file. It ignores a misspelled key, and takes quotes and a comment as part of the path.
 void CheckStandbyFile(absl::string_view bytes, FileDiagnostics* diagnostics) {
   if (absl::StrContains(bytes, '\0') || absl::StrContains(bytes, "\xc2\xa0")) {
-    return diagnostics->Error(1, "systemd cannot read this file; save it as UTF-8, without non-breaking spaces");
+    return diagnostics->Error(1, "systemd may misread this file; save it as UTF-8, without non-breaking spaces");
   }
   bool has_assertion = false;
   for (const ConfSection& section : SplitConf(bytes, diagnostics)) {

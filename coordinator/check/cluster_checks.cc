@@ -119,7 +119,7 @@ Verdict QuorumMargin(const CheckInput& input) {
   const std::string votes = absl::StrCat(quorum.total_votes(), " of ", quorum.expected_votes(), " votes, quorum at ",
                                          quorum.quorum());
   if (HasFlag(quorum, "2Node"))
-    return Passed(absl::StrCat(votes, "; two_node is set, so quorum survives the loss of either node"));
+    return Passed(absl::StrCat(votes, "; two_node is set, so one node is enough to keep quorum"));
   const int64_t margin = static_cast<int64_t>(quorum.total_votes()) - static_cast<int64_t>(quorum.quorum());
   if (margin < 1) return Failed(absl::StrCat(votes, ": quorum is lost if one more node fails"));
   return Passed(

@@ -120,7 +120,7 @@ Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resour
       [](const v1::SessionConfigurationFact& sessions) {
         return sessions.store() == "memory" ? Bad(Words(sessions)) : Good(Words(sessions));
       },
-      "sessions are preserved when a client moves to another node",
+      "no node keeps its sessions only in memory",
       "logins are lost when a client moves to another node: there is no affinity, and sessions are kept only in "
       "memory");
 }

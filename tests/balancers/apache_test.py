@@ -96,7 +96,7 @@ class ApacheTest(DriverTest):
             ("jettyfleet/manager.key", "", "needs the line"),
             ("jettyfleet/manager.conf", f"Listen {self.server.server_port}\n", "loopback"),
             ("settings", f"server-root = {self.root}/other", "there is no jettyfleet/jetty.members"),
-            ("settings", "root = /", "expected"),
+            ("settings", "root = /", "the only setting allowed"),
         ]:
             (self.root / name).write_text(text)
             self.assertIn(message, self.call("set jetty b maint", 1))

@@ -15,8 +15,8 @@ TEST(NotUtf8, NamesTheOptionWhoseTextNobodyCouldRead) {
   EXPECT_EQ(NotUtf8({"drill", "abort", "--why", "gr\xc3\xbcn", "blue"}), "");
   EXPECT_THAT(NotUtf8({"drill", "abort", "--why", "gr\xfcn"}),
               StartsWith("--why: the value is not UTF-8 (byte 0xfc);"));
-  EXPECT_THAT(NotUtf8({"drill", "abort", "--why=gr\xfcn"}), StartsWith("--why: its text"));
-  EXPECT_THAT(NotUtf8({"status", "gr\xfcn"}), StartsWith("argument 2: its text"));
+  EXPECT_THAT(NotUtf8({"drill", "abort", "--why=gr\xfcn"}), StartsWith("--why: the value"));
+  EXPECT_THAT(NotUtf8({"status", "gr\xfcn"}), StartsWith("argument 2: the value"));
 }
 
 TEST(NotUtf8, FilesMayBeCalledAnything) {

@@ -23,9 +23,8 @@ std::vector<std::string> ProblemsInTaskPlans(const std::vector<const IssuedActio
   }
   for (const auto& [source, nodes] : nodes_by_unavailable_source) {
     if (nodes.size() == plans.size()) continue;
-    objections.push_back(
-        absl::StrCat(source, " is unavailable on ", absl::StrJoin(nodes, ", "),
-                     " but available on the other nodes, so the nodes would end up with different versions"));
+    objections.push_back(absl::StrCat(source, " is unavailable on ", absl::StrJoin(nodes, ", "),
+                                      " only, so the nodes would end up with different versions"));
   }
   return objections;
 }

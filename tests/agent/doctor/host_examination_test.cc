@@ -66,7 +66,7 @@ TEST_F(HostExaminationTest, ABareHostOfRedHatsFamilyIsToldItsOwnCommands) {
   EXPECT_THAT(text, HasSubstr("Rocky Linux 9.4"));
   EXPECT_THAT(text, HasSubstr("Pacemaker: dnf install pacemaker corosync pcs"));
   EXPECT_THAT(text, Not(HasSubstr("apt")));
-  EXPECT_THAT(text, HasSubstr("coordinator ops-02:7411: start it"));
+  EXPECT_THAT(text, HasSubstr("coordinator ops-02:7411: start the coordinator"));
   EXPECT_THAT(text, Not(HasSubstr("coordinator ops-01:7411: ")));
 }
 

@@ -53,7 +53,7 @@ TEST(ConfigurationSetTest, WhatWasPushedSaysNothingOfHowItIsToBeTrusted) {
   EXPECT_TRUE(CheckPushedConfiguration(SerializeConfiguration(set)).ok());
   set.set_verbatim(true);
   EXPECT_THAT(std::string(CheckPushedConfiguration(SerializeConfiguration(set)).message()),
-              HasSubstr("a copy of a node's own files"));
+              HasSubstr("a copy taken from a node"));
   set.set_verbatim(false);
   set.mutable_files(0)->mutable_owner()->set_mode(0777);
   EXPECT_THAT(std::string(CheckPushedConfiguration(SerializeConfiguration(set)).message()),

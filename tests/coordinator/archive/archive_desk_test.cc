@@ -217,7 +217,7 @@ TEST_F(ArchiveDeskTest, AConfigurationThatCallsItselfANodesOwnIsRefused) {
   EXPECT_CODE(store_->Push(HeaderOf("1", plain), plain).status(), kOk, "");
   set.set_verbatim(true);
   const std::string verbatim = SerializeConfiguration(set);
-  EXPECT_CODE(store_->Push(HeaderOf("2", verbatim), verbatim).status(), kInvalidArgument, "a node's own files");
+  EXPECT_CODE(store_->Push(HeaderOf("2", verbatim), verbatim).status(), kInvalidArgument, "a copy taken from a node");
 }
 
 TEST_F(ArchiveDeskTest, TwoPushesOfTheSameContent) {

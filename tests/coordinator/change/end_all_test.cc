@@ -91,7 +91,7 @@ TEST(Restore, LeavesTheLockOfAnotherThatStillHoldsIt) {
   view.nodes["node-02"].report.mutable_cib()->mutable_ours(0)->set_holder("uuid-2");
   std::vector<EndStep> steps = PlanEndAll(view, /*take_over=*/false, Noon());
   ASSERT_EQ(steps.size(), 3u);
-  EXPECT_NE(steps[2].problem.find("uuid-2 holds it"), std::string::npos) << steps[2].problem;
+  EXPECT_NE(steps[2].problem.find("uuid-2 holds the lock"), std::string::npos) << steps[2].problem;
   EXPECT_EQ(steps[2].host, "");
   steps = PlanEndAll(view, /*take_over=*/false, Noon() + absl::Minutes(3));
   EXPECT_TRUE(steps[2].action.has_release_lock());

@@ -279,7 +279,7 @@ INSTANTIATE_TEST_SUITE_P(
                    "node-03 is unclean"},
         Impossible{"disabled", [](ClusterView* v) { Dc(v)->mutable_instances(0)->set_disabled(true); }, "is disabled"},
         Impossible{"no_lock", [](ClusterView* v) { v->nodes["node-02"].report.mutable_cib()->clear_ours(); },
-                   "does not hold this operation's lock"},
+                   "does not contain this operation's lock"},
         Impossible{"balancer", [](ClusterView* v) { v->load_balancers["lb-01"].connected = false; },
                    "the agent of load balancer lb-01"}),
     [](const auto& info) { return std::string(info.param.name); });
@@ -330,7 +330,7 @@ std::vector<Refusal> Refusals() {
        [](ClusterView* v) {
          v->nodes["node-03"].report.mutable_cluster()->mutable_quorum()->set_quorate(v1::ANSWER_UNSPECIFIED);
        },
-       "node node-03 cannot find out", settles},
+       "node node-03 cannot determine", settles},
       {"another_node_not_in_the_cluster",
        [](ClusterView* v) { v->nodes["node-03"].report.mutable_cluster()->set_connected(v1::ANSWER_NO); },
        "node node-03 is not connected to the cluster", firm},
@@ -439,7 +439,7 @@ std::vector<Refusal> Refusals() {
        },
        "still holds jettyfleet-d-0-node-01", firm},
       {"lock_gone", [](ClusterView* v) { v->nodes["node-02"].report.mutable_cib()->clear_ours(); },
-       "does not hold this operation's lock", firm},
+       "does not contain this operation's lock", firm},
       {"lock_of_another",
        [](ClusterView* v) { v->nodes["node-02"].report.mutable_cib()->mutable_ours(0)->set_operation_id("d-0"); },
        "still holds jettyfleet-lock of operation d-0", firm},

@@ -85,7 +85,7 @@ TEST(ReconcilePlanTest, ALeaseInForceIsMeantAndOneThatHasEndedIsNot) {
     PutLease(&view, balancer, "node-02", "lb-server", Noon() + absl::Minutes(1));
   }
   EXPECT_THAT(PlanOf(view, true).steps, IsEmpty());
-  EXPECT_THAT(Remarks(PlanOf(view)), testing::StartsWith("lb-01 app/node-02: is in maint on lease"));
+  EXPECT_THAT(Remarks(PlanOf(view)), testing::StartsWith("lb-01 app/node-02: is in maint under lease"));
   const ReconcilePlan later = PlanReconcile(view, "rt-1", false, Noon(), Noon() + absl::Minutes(2));
   EXPECT_THAT(Steps(later), ElementsAre("lb-01 app/node-02: ready", "lb-02 app/node-02: ready"));
   EXPECT_FALSE(later.steps[0].action.set_lb_server().take_over());

@@ -185,7 +185,7 @@ TEST_F(CatchUpDeskTest, OneThatCannotBeginIsTold) {
   Change();
   ASSERT_EQ(journal_.records().size(), 1u);
   EXPECT_EQ(journal_.records()[0].host_event().host(), "node-03");
-  EXPECT_EQ(journal_.records()[0].host_event().text(), "not brought up to date: no quorum");
+  EXPECT_EQ(journal_.records()[0].host_event().text(), "the node's release was not brought up to date: no quorum");
 }
 
 }  // namespace

@@ -246,7 +246,7 @@ def test_full_an_unmanaged_group_member_is_named_before_a_node_leaves(lab):
         for command in ("rollout start --task os-update --reboot always", f"node out {NODE} --for 1h"):
             said = _refusal(lab, *command.split())
             check(f"mail-log on {NODE} is unmanaged" in said, said)
-        _follow_refusal(lab, NODE, "could not stop mail-address", "pcs resource manage mail-log")
+        _follow_refusal(lab, NODE, "would be unable to stop mail-address", "pcs resource manage mail-log")
 
 
 def test_full_a_node_is_started_only_if_nothing_restarts(lab):

@@ -112,7 +112,7 @@ def test_clients_of_balancers_that_nobody_steers_feel_nothing(lab):
         for what in (["drill", "start", "--scenario", "evict", "--node", lab.other_than_dc()],
                      ["rollout", "start", "--restart", *LENIENT]):
             said = lab.jettyfleet(*what, "--why", "lab test")
-            check(said.code == 0 and "is not observed" in said.out, str(said))
+            check(said.code == 0 and "cannot observe the load balancer" in said.out, str(said))
         of_caddy.check_that_nobody_felt_it()
         for what, says in ((["status"], "check port open"), (["route", "show"], "not observed"),
                            (["check", "--only", "routing"], "passed")):
@@ -129,7 +129,7 @@ def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
             lab.must(lab.nodes[0], "touch", "/run/reboot-required")
             for what in (["start", "--archive", archive], ["start", "--task", "os-update"]):
                 said = lab.jettyfleet("rollout", *what, *LENIENT, "--why", "lab test", timeout=900)
-                check(said.code == 0 and "is not observed" in said.out, str(said))
+                check(said.code == 0 and "cannot observe the load balancer" in said.out, str(said))
             check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
             installed = [package_archive.version(lab, node, "zlib1g") for node in lab.nodes]
             check(all(version.endswith("+lab1") for version in installed), f"zlib1g is {installed}")

@@ -148,8 +148,8 @@ TEST_F(MarkersTest, AreSeenByTheirName) {
                    {kMarker, "jettyfleet-marker-node2-1"}),
               ElementsAre("data node1-1 ANSWER_YES", "data node2-1 ANSWER_NO", "other node1-1 ANSWER_NO",
                           "other node2-1 ANSWER_NO", "missing node1-1 ANSWER_NO", "missing node2-1 ANSWER_NO",
-                          "file node1-1 cannot look for the marker: Not a directory",
-                          "file node2-1 cannot look for the marker: Not a directory"));
+                          "file node1-1 cannot look for the marker file: Not a directory",
+                          "file node2-1 cannot look for the marker file: Not a directory"));
 }
 
 TEST_F(MarkersTest, ALinkUnderThatNameIsNoMarker) {
