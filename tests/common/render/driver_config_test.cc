@@ -90,7 +90,7 @@ TEST_F(DriverConfigTest, HostsThatDifferMustBeSelected) {
   description_.mutable_load_balancers(0)->set_backend("shop@nginx");
   EXPECT_THAT(Text(RenderNginx), testing::HasSubstr("lb-01 and lb-02 need different configurations"));
   EXPECT_EQ(Text(RenderNginx, "", "lb-01"), alone);
-  EXPECT_THAT(Text(RenderNginx, "", "lb-03"), testing::HasSubstr("it has lb-01, lb-02"));
+  EXPECT_THAT(Text(RenderNginx, "", "lb-03"), testing::HasSubstr("the available hosts are lb-01, lb-02"));
 }
 
 }  // namespace
