@@ -20,7 +20,7 @@ constexpr int kDiffers = 1;         // of crm_diff
 
 absl::Status NoQuorum(absl::string_view why) {
   return absl::FailedPreconditionError(
-      absl::StrCat("no quorum, so the CIB is not changed; try again when the cluster has quorum: ", why));
+      absl::StrCat("no quorum (", why, "), so the CIB was not changed; try again when the cluster has quorum"));
 }
 
 // crm_mon's half of the question.

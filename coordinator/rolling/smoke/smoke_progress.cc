@@ -36,9 +36,9 @@ std::string WhyImplicitTestIsUnusable(const Operation& operation, const std::str
   if (operation.spec.rollout().smoke_test() == v1::SMOKE_TEST_MODE_NO_TRIAL) return "";
   const IssuedAction* const own = operation.LastAttempt(SmokeTrialPurpose(operation, node, resource));
   if (own != nullptr && own->Answered(v1::ActionResult::OUTCOME_DONE) && !HasPassedSmokeTest(own->result)) {
-    return absl::StrCat("a direct request for the path in traffic.url was already failing before the change (",
+    return absl::StrCat("even before the change, the path in traffic.url failed when requested from the node itself (",
                         own->result.smoke_test().problem(),
-                        "); set smoke_test.requests to requests that a node answers directly");
+                        "); in smoke_test.requests, list requests that work without the load balancer");
   }
   const bool has_any_passed = absl::c_any_of(operation.actions, [&resource](const IssuedAction& action) {
     const v1::RunSmokeTest& trial = action.action.run_smoke_test();

@@ -23,7 +23,7 @@ StepResult FailIfNodesWereSkipped(StepContext* context) {
   }
   if (skipped.empty()) return StepResult::Done();
   return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER,
-                            absl::StrCat(ChangesArchive(operation.spec) ? "nodes that did not get their archive: "
+                            absl::StrCat(ChangesArchive(operation.spec) ? "the archive was not deployed to: "
                                                                         : "nodes that were not restarted: ",
                                          absl::StrJoin(skipped, ", "), "; all other nodes were processed"));
 }
