@@ -124,7 +124,7 @@ std::string WhyTrialIsBlind(const RemedySteps& steps, const ClusterView& view, c
 // Returns the end of a sentence that begins with the steps, or nothing if the steps are harmless.
 std::string WhyNotHarmless(const RemedySteps& steps, const v1::RemedyTrial& trial, const ClusterView& view) {
   const HostView* const dc = DcView(view);
-  if (dc == nullptr) return "has effects that cannot be predicted without a DC that has quorum";
+  if (dc == nullptr) return "cannot be simulated, because no DC with quorum is available";
   const std::string disturbance = Disturbance(trial, dc->report.cluster());
   if (!disturbance.empty()) return absl::StrCat("would ", disturbance);
   const std::string blind = WhyTrialIsBlind(steps, view, dc->report.cluster());
