@@ -33,7 +33,7 @@ names where required. Run it before and after you change a cluster.
 
 A check whose result could not be observed is **unknown**. Unknown counts as not passed, and the finding gives the
 reason. The exit code is 0 if every check passed. Checks that are silenced or have severity *info* are not counted. The
-description can [silence a check or lower its severity](cluster-yaml.md#keys-of-a-check) for a limited time. Such a
+description can [silence a check or lower its severity](cluster-yaml.md#check-keys) for a limited time. Such a
 check is still carried out and listed.
 
 ## Checks that do not apply
@@ -80,7 +80,7 @@ Each finding's commands are simulated separately, against the current state of t
 each fix. A simulation uses only the information that Pacemaker has. It cannot tell whether a failed start will succeed
 next time, or what was changed manually in maintenance mode. Nothing is simulated for checks that pass or are silenced.
 
-## What it needs
+## Requirements
 
 | to check | you need |
 |---|---|

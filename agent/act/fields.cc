@@ -151,11 +151,11 @@ std::string TargetProblem(const Part& part) {
 
 // They become arguments of the stager, and text of files.
 std::string Problem(const v1::ConfigurationPlace& place) {
-  if (!IsUnitName(place.unit())) return "field place: its unit must be a systemd service without .service";
+  if (!IsUnitName(place.unit())) return "field place.unit must be a systemd service without .service";
   if (!IsName(place.node())) return "field place.node must be a valid node name";
   return IsOf(place.address(), ".:-", kLongestNodeAddress)
              ? ""
-             : "field place: its address must be an IP address or a host name";
+             : "field place.address must be an IP address or a host name";
 }
 
 std::string Problem(const v1::StageArchive& act) {

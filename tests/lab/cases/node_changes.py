@@ -89,7 +89,7 @@ def test_full_a_dead_disk_is_replaced_and_never_serves_its_old_release(lab):
     shell, node = Shell(lab), "node-03"
     with _clients_get_only(lab, _current_release(lab)) as wait_for_answer:
         _lose_disk(lab, node)
-        shell.run(blocks("Replace a node")[2] + blocks("After a disk died")[0], node)
+        shell.run(blocks("Replace a node")[2] + blocks("After a disk failure")[0], node)
         wait_for_answer(node)
         _wait_until_healthy(lab)
 
