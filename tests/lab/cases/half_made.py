@@ -57,7 +57,7 @@ def test_several_leftovers_are_mended_by_one_apply(lab):
     lab.harms(harm.STOP)
     pcs(lab, "resource", "ban", clone, "node-02")
     lab.must("node-02", "systemctl", "enable", "jetty9")
-    _mends(lab, f"remove clone-max from {primitive}", "set interval=10s of monitor", "interval is 30s",
+    _mends(lab, f"remove clone-max from {primitive}", "set interval=10s for the monitor operation", "interval is 30s",
            f"remove the constraint cli-ban-{clone}-on-node-02", "disable jetty9 at boot on node-02")
     state = lab.run("node-02", "systemctl", "is-enabled", "jetty9").out.strip()
     check(state == "disabled", f"jetty9 is {state}")
