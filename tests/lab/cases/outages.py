@@ -38,7 +38,7 @@ def _mended(lab, war, nodes):
 
 
 def test_a_release_mends_nodes_that_serve_nobody(lab):
-    lab.harms(harm.errors(60))
+    lab.harms(harm.errors(45))
     _mended(lab, wars.does_not_deploy(), lab.nodes)
 
 
