@@ -274,7 +274,8 @@ def test_full_pacemaker_is_asked_why_an_instance_does_not_run(lab):
         lab.harms(harm.CUT)
         _constrain(lab, f'''<rsc_location id="no-core" rsc="core-clone" node="{NODE}" score="-INFINITY"/>
             <rsc_colocation id="with-core" rsc="{clone}" with-rsc="core-clone" score="INFINITY"/>''')
-        _offers_nothing(_findings(lab)["resource.instances"], "is prevented from starting an instance by constraint with-core")
+        _offers_nothing(_findings(lab)["resource.instances"],
+                        "is prevented from starting an instance by constraint with-core")
     lab.wait_until("every node to serve", lambda: lab.serving() == lab.nodes, 90)
 
 
