@@ -72,19 +72,15 @@ class HealthPage::Exchange : public std::enable_shared_from_this<Exchange> {
 
   void Write() {
     output_ = page_->FormatRequest();
-    stream_.On([this](auto& stream) {
-      boost::asio::async_write(stream, boost::asio::buffer(output_), Then(&Exchange::Read));
-    });
+    boost::asio::async_write(stream_, boost::asio::buffer(output_), Then(&Exchange::Read));
   }
 
   void Read() {
     body_.resize(kMaxPageBytes);
     parser_.get().body().data = body_.data();
     parser_.get().body().size = body_.size();
-    stream_.On([this](auto& stream) {
-      http::async_read(stream, input_, parser_,
-                       [self = shared_from_this()](const error_code& error, std::size_t) { self->Finish(error); });
-    });
+    http::async_read(stream_, input_, parser_,
+                     [self = shared_from_this()](const error_code& error, std::size_t) { self->Finish(error); });
   }
 
   void Finish(const error_code& error) {

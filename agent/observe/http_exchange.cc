@@ -190,11 +190,9 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     if (stream_.is_tls()) certificate_ends_at_ = CertificateEnd(stream_.session());
     speaks_tls_ = stream_.is_tls();
     BuildMessage();
-    stream_.On([this](auto& stream) {
-      http::async_write(stream, message_, [self = shared_from_this()](const beast::error_code& failed, std::size_t) {
-        if (failed) return self->Fail("asking", failed);
-        self->Read();
-      });
+    http::async_write(stream_, message_, [self = shared_from_this()](const beast::error_code& failed, std::size_t) {
+      if (failed) return self->Fail("asking", failed);
+      self->Read();
     });
   }
 
@@ -211,13 +209,11 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void Read() {
-    stream_.On([this](auto& stream) {
-      http::async_read_header(stream, buffer_, parser_,
-                              [self = shared_from_this()](const beast::error_code& error, std::size_t) {
-                                if (error) return self->Fail("reading the response", error);
-                                self->ReadBody();
-                              });
-    });
+    http::async_read_header(stream_, buffer_, parser_,
+                            [self = shared_from_this()](const beast::error_code& error, std::size_t) {
+                              if (error) return self->Fail("reading the response", error);
+                              self->ReadBody();
+                            });
   }
 
   void ReadBody() {
@@ -225,17 +221,15 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     parser_.get().body().data = body_.data();
     parser_.get().body().size = body_.size();
     const bool until_the_end = parser_.need_eof();
-    stream_.On([this, until_the_end](auto& stream) {
-      http::async_read(stream, buffer_, parser_,
-                       [self = shared_from_this(), until_the_end](const beast::error_code& error, std::size_t) {
-                         // There is more than has room here.
-                         const bool large = error == http::error::need_buffer;
-                         const bool ended = until_the_end && IsClosedWithoutFarewell(error);
-                         if (error && !large && !ended) return self->Fail("reading the response", error);
-                         self->body_.resize(self->body_.size() - self->parser_.get().body().size);
-                         self->Finish();
-                       });
-    });
+    http::async_read(stream_, buffer_, parser_,
+                     [self = shared_from_this(), until_the_end](const beast::error_code& error, std::size_t) {
+                       // There is more than has room here.
+                       const bool large = error == http::error::need_buffer;
+                       const bool ended = until_the_end && IsClosedWithoutFarewell(error);
+                       if (error && !large && !ended) return self->Fail("reading the response", error);
+                       self->body_.resize(self->body_.size() - self->parser_.get().body().size);
+                       self->Finish();
+                     });
   }
 
   void Finish() {

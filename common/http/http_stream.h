@@ -1,73 +1,80 @@
-// One connection of an HTTP client, in plain text or by TLS.
+// One HTTP connection, in plain text or over TLS.
 #ifndef JETTYFLEET_COMMON_HTTP_HTTP_STREAM_H_
 #define JETTYFLEET_COMMON_HTTP_HTTP_STREAM_H_
 
 #include <openssl/ssl.h>
 
+#include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/context.hpp>
-#include <boost/asio/ssl/error.hpp>
+#include <boost/beast/core/buffers_prefix.hpp>
 #include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/ssl/ssl_stream.hpp>
-#include <optional>
+#include <cstddef>
+#include <memory>
 #include <string>
-#include <utility>
+#include <vector>
+
+#include "absl/functional/any_invocable.h"
 
 namespace jettyfleet {
 
-// Owned by one request or client, on its io thread; `io` and `tls` outlive it. Which certificates are good is the
-// context's affair.
+// Asio and Beast read from and write to this class as they do with a socket. Its operations are compiled once, in
+// http_stream.cc, because the compiler needs several seconds for each handler type that reaches Asio's TLS templates.
+//
+// One request or client owns the stream, and uses it only on the one thread that runs `io`. `io` and `tls` outlive it.
+// The TLS context decides which certificates are accepted.
 class HttpStream {
  public:
-  using Plain = boost::beast::tcp_stream;
-  using Tls = boost::beast::ssl_stream<Plain>;
+  using executor_type = boost::asio::io_context::executor_type;
+  using Handler = absl::AnyInvocable<void(boost::system::error_code)>;
+  using TransferHandler = absl::AnyInvocable<void(boost::system::error_code, std::size_t)>;
 
-  // `tls` null: plain text.
-  HttpStream(boost::asio::io_context& io, boost::asio::ssl::context* tls) {
-    if (tls == nullptr) {
-      plain_.emplace(io);
-    } else {
-      tls_.emplace(io, *tls);
-    }
+  // The stream is not connected yet. It speaks plain text if `tls` is null.
+  HttpStream(boost::asio::io_context& io, boost::asio::ssl::context* tls);
+  ~HttpStream();
+
+  bool is_tls() const { return tls_ != nullptr; }
+  // Returns the TCP connection, which has the socket and the timeouts.
+  boost::beast::tcp_stream& connection() { return connection_; }
+  // Requires is_tls().
+  SSL* session();
+
+  // A client calls this once it is connected. `name` is sent to the server unless it is an address, which the protocol
+  // does not allow. In plain text, `done` is called at once.
+  void Handshake(const std::string& name, Handler done);
+  // A server calls this once it has accepted the connection. In plain text, `done` is called at once.
+  void AcceptHandshake(Handler done);
+  // Announces the end of a TLS session to the peer. In plain text, `done` is called at once.
+  void Shutdown(Handler done);
+
+  // Asio's stream concept prescribes the next three names.
+  executor_type get_executor() { return executor_; }
+
+  template <typename Buffers>
+  void async_read_some(const Buffers& buffers, TransferHandler done) {
+    ReadSome(boost::beast::buffers_front(buffers), std::move(done));
   }
 
-  bool is_tls() const { return tls_.has_value(); }
-  // Its socket and its timeouts, whichever it speaks.
-  Plain& connection() { return tls_.has_value() ? tls_->next_layer() : *plain_; }
-  // Only where it speaks TLS.
-  SSL* session() { return tls_->native_handle(); }
-
-  // `act` gets the stream to read from and to write to.
-  template <typename Act>
-  void On(Act act) {
-    if (tls_.has_value()) {
-      act(*tls_);
-    } else {
-      act(*plain_);
-    }
-  }
-
-  // After the connection was made; plain text has none, and `done` is called at once. `name` is what is asked for; an
-  // address is not sent, since the protocol allows names only.
-  template <typename Done>
-  void Handshake(const std::string& name, Done done) {
-    if (!tls_.has_value()) return done(boost::system::error_code());
-    boost::system::error_code no_address;
-    boost::asio::ip::make_address(name, no_address);
-    if (no_address && !name.empty()) SSL_set_tlsext_host_name(session(), name.c_str());
-    tls_->async_handshake(boost::asio::ssl::stream_base::client, std::move(done));
+  template <typename Buffers>
+  void async_write_some(const Buffers& buffers, TransferHandler done) {
+    WriteSome({boost::asio::buffer_sequence_begin(buffers), boost::asio::buffer_sequence_end(buffers)},
+              std::move(done));
   }
 
  private:
-  std::optional<Plain> plain_;
-  std::optional<Tls> tls_;
+  class Tls;
+
+  void ReadSome(boost::asio::mutable_buffer buffer, TransferHandler done);
+  void WriteSome(const std::vector<boost::asio::const_buffer>& buffers, TransferHandler done);
+
+  const executor_type executor_;
+  boost::beast::tcp_stream connection_;
+  const std::unique_ptr<Tls> tls_;
 };
 
-// The peer closed without the farewell that TLS has for it, as many servers do: what it means is up to HTTP.
-inline bool IsClosedWithoutFarewell(const boost::system::error_code& error) {
-  return error == boost::asio::ssl::error::stream_truncated;
-}
+// Returns whether the peer closed the connection without ending the TLS session, as many servers do. HTTP decides
+// whether the response is complete.
+bool IsClosedWithoutFarewell(const boost::system::error_code& error);
 
 }  // namespace jettyfleet
 

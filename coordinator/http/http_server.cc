@@ -7,18 +7,16 @@
 #include <boost/asio/ssl/context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
 #include <boost/beast/http.hpp>
-#include <boost/beast/ssl/ssl_stream.hpp>
 #include <chrono>
 #include <deque>
 #include <thread>
-#include <type_traits>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
+#include "common/http/http_stream.h"
 #include "common/pki/certificate.h"
 #include "common/tls/credentials.h"
 
@@ -86,35 +84,30 @@ std::optional<HttpPeer> PeerOf(SSL* connection) {
 }
 
 // One peer's requests, one after the other. Owned by whatever is under way; the server's thread only.
-template <typename Stream>
-class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
+class Conversation : public std::enable_shared_from_this<Conversation> {
  public:
   // `end` is called when it is over.
-  Conversation(Stream stream, std::shared_ptr<asio::ssl::context> context, const HttpServer::Handler& handler,
+  Conversation(tcp::socket socket, std::shared_ptr<asio::ssl::context> context, const HttpServer::Handler& handler,
                asio::io_context& io, std::function<void()> end)
-      : context_(std::move(context)), stream_(std::move(stream)), handler_(handler), io_(io), end_(std::move(end)) {}
+      : context_(std::move(context)), stream_(io, context_.get()), handler_(handler), io_(io), end_(std::move(end)) {
+    stream_.connection().socket() = std::move(socket);
+  }
   ~Conversation() {
     *gone_ = true;
     end_();
   }
 
   void Begin() {
-    if constexpr (kIsTls) {
-      Hurry();
-      stream_.async_handshake(asio::ssl::stream_base::server, [self = this->shared_from_this()](error_code problem) {
-        if (problem) return;
-        self->peer_ = PeerOf(self->stream_.native_handle());
-        self->Read();
-      });
-    } else {
-      Read();
-    }
+    Hurry();
+    stream_.AcceptHandshake([self = this->shared_from_this()](error_code problem) {
+      if (problem) return;
+      if (self->stream_.is_tls()) self->peer_ = PeerOf(self->stream_.session());
+      self->Read();
+    });
   }
 
  private:
-  static constexpr bool kIsTls = !std::is_same_v<Stream, beast::tcp_stream>;
-
-  void Hurry() { beast::get_lowest_layer(stream_).expires_after(kPatience); }
+  void Hurry() { stream_.connection().expires_after(kPatience); }
 
   void Read() {
     parser_.emplace();
@@ -132,7 +125,7 @@ class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
     }
     // Nobody takes or gives anything while the answer is made. Only the wait keeps this alive, so that it ends with the
     // server, whoever still has the callback.
-    beast::get_lowest_layer(stream_).expires_never();
+    stream_.connection().expires_never();
     answer_ = {503, "text/plain; charset=utf-8", "the coordinator did not answer in time\n"};
     answered_.expires_after(kPatience);
     answered_.async_wait([self = this->shared_from_this()](error_code) { self->Write(std::move(self->answer_)); });
@@ -174,7 +167,7 @@ class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
   void BeginToGoOn(std::string body) {
     response_.chunked(true);
     serializer_.emplace(response_);
-    beast::get_lowest_layer(stream_).expires_never();
+    stream_.connection().expires_never();
     AwaitHangUp();
     parts_.push_front(std::move(body));
     http::async_write_header(stream_, *serializer_, [self = this->shared_from_this()](error_code problem, std::size_t) {
@@ -193,7 +186,7 @@ class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
 
   void HangUp() {
     error_code ignored;
-    beast::get_lowest_layer(stream_).socket().close(ignored);
+    stream_.connection().socket().close(ignored);
   }
 
   void Append(HttpAnswer answer) {
@@ -222,15 +215,13 @@ class Conversation : public std::enable_shared_from_this<Conversation<Stream>> {
   }
 
   void Close() {
-    if constexpr (kIsTls) {
-      Hurry();
-      stream_.async_shutdown([self = this->shared_from_this()](error_code) {});
-    }
+    Hurry();
+    stream_.Shutdown([self = this->shared_from_this()](error_code) {});
   }
 
   // Borrowed by the stream; the server may have another one by now.
   const std::shared_ptr<asio::ssl::context> context_;
-  Stream stream_;
+  HttpStream stream_;
   const HttpServer::Handler& handler_;
   asio::io_context& io_;
   const std::function<void()> end_;
@@ -306,13 +297,7 @@ class Server final : public HttpServer {
   void Converse(tcp::socket socket) {
     ++connections_;
     const auto end = [this] { --connections_; };
-    beast::tcp_stream plain(std::move(socket));
-    if (context_ == nullptr) {
-      std::make_shared<Conversation<beast::tcp_stream>>(std::move(plain), nullptr, handler_, io_, end)->Begin();
-      return;
-    }
-    using Tls = beast::ssl_stream<beast::tcp_stream>;
-    std::make_shared<Conversation<Tls>>(Tls(std::move(plain), *context_), context_, handler_, io_, end)->Begin();
+    std::make_shared<Conversation>(std::move(socket), context_, handler_, io_, end)->Begin();
   }
 
   const Handler handler_;

@@ -129,34 +129,28 @@ void UserConnection::Write() {
   parser_->skip(request_.method() == http::verb::head);
   parser_->body_limit(parser_->skip() ? std::numeric_limits<uint64_t>::max() : kLargestBodyBytes);
   stream_->connection().expires_at(deadline_);
-  stream_->On([this](auto& stream) {
-    http::async_write(stream, request_, [this](error_code error, std::size_t) {
-      if (error) return OnError(error, /*connecting=*/false);
-      ReadHeader();
-    });
+  http::async_write(*stream_, request_, [this](error_code error, std::size_t) {
+    if (error) return OnError(error, /*connecting=*/false);
+    ReadHeader();
   });
 }
 
 void UserConnection::ReadHeader() {
-  stream_->On([this](auto& stream) {
-    http::async_read_header(stream, buffer_, *parser_, [this](error_code error, std::size_t) {
-      // Beast 1.74 finds the announced length too large and then forgets it when the body's first bytes came with the
-      // header (basic_parser::put goes on after finish_header).
-      const bool is_too_large = !error && !parser_->skip() && parser_->content_length().value_or(0) > kLargestBodyBytes;
-      if (is_too_large) error = http::error::body_limit;
-      if (error) return OnError(error, /*connecting=*/false);
-      ReadBody();
-    });
+  http::async_read_header(*stream_, buffer_, *parser_, [this](error_code error, std::size_t) {
+    // Beast 1.74 finds the announced length too large and then forgets it when the body's first bytes came with the
+    // header (basic_parser::put goes on after finish_header).
+    const bool is_too_large = !error && !parser_->skip() && parser_->content_length().value_or(0) > kLargestBodyBytes;
+    if (is_too_large) error = http::error::body_limit;
+    if (error) return OnError(error, /*connecting=*/false);
+    ReadBody();
   });
 }
 
 void UserConnection::ReadBody() {
   const bool until_the_end = parser_->need_eof();
-  stream_->On([this, until_the_end](auto& stream) {
-    http::async_read(stream, buffer_, *parser_, [this, until_the_end](error_code error, std::size_t) {
-      if (error && !(until_the_end && IsClosedWithoutFarewell(error))) return OnError(error, /*connecting=*/false);
-      OnReadDone();
-    });
+  http::async_read(*stream_, buffer_, *parser_, [this, until_the_end](error_code error, std::size_t) {
+    if (error && !(until_the_end && IsClosedWithoutFarewell(error))) return OnError(error, /*connecting=*/false);
+    OnReadDone();
   });
 }
 
