@@ -26,7 +26,7 @@ def _precompiled_header_impl(ctx):
         variables = cc_common.create_compile_variables(
             feature_configuration = features,
             cc_toolchain = toolchain,
-            user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts,
+            user_compile_flags = ctx.fragments.cpp.copts + ctx.fragments.cpp.cxxopts + ctx.attr.copts,
             quote_include_directories = depset([".", ctx.bin_dir.path]),
             preprocessor_defines = merged.defines,
             use_pic = True,
@@ -40,7 +40,7 @@ def _precompiled_header_impl(ctx):
         arguments = flags + ["-MD", "-MF", "/dev/null", "-x", "c++-header", header.path, "-o", compiled.path],
         inputs = depset([header], transitive = [merged.headers, toolchain.all_files]),
         outputs = [compiled],
-        env = {"PATH": "/usr/local/bin:/usr/bin:/bin"},
+        use_default_shell_env = True,
         mnemonic = "CppPrecompile",
         progress_message = "Precompiling %s" % header.short_path,
     )
@@ -54,6 +54,7 @@ def _precompiled_header_impl(ctx):
 precompiled_header = rule(
     implementation = _precompiled_header_impl,
     attrs = {
+        "copts": attr.string_list(),
         "deps": attr.label_list(providers = [CcInfo]),
         "headers": attr.string_list(mandatory = True),
         "_cc_toolchain": attr.label(default = Label("@bazel_tools//tools/cpp:current_cc_toolchain")),
