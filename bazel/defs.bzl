@@ -8,6 +8,9 @@ WARNINGS = [
     "-Wno-sign-compare",
 ]
 
+# This level compiles faster than both -O1 and -O0, and keeps _FORTIFY_SOURCE. It is for code whose speed does not matter.
+QUICK_TO_COMPILE = ["-Og"]
+
 # Compiled by itself a file takes four times as long; `--config=alone` does that, to show that each includes what it uses.
 _ALONE = "//bazel:alone"
 
@@ -28,6 +31,19 @@ def _headers(deps, flags, precompiled = None):
         select({_ALONE: [], "//conditions:default": flags}),
         select({_ALONE: [], "//conditions:default": ["//bazel:" + precompiled]}),
     )
+
+def test_headers():
+    """Returns the flags and the dependencies that test code is compiled with."""
+
+    # GCC 12 reports false overflows for strings that a test concatenates once <string> is precompiled.
+    false_alarms = ["-Wno-array-bounds", "-Wno-stringop-overflow", "-Wno-subobject-linkage"]
+    return _headers([], QUICK_TO_COMPILE + false_alarms, "test_headers")
+
+def _is_test_helper(deps):
+    """The simulation and the benchmarks have to run fast, and gRPC has a precompiled header of its own."""
+    package = native.package_name()
+    return (package.startswith("tests/") and not package.startswith(("tests/simulation", "tests/bench")) and
+            "//bazel:grpc" not in deps)
 
 def _together(name, srcs):
     """The sources of a target as one translation unit, and what that has to be able to read."""
@@ -59,8 +75,13 @@ def jf_library(name, srcs = [], copts = [], deps = [], **kwargs):
     """
     together, textual = _together(name, srcs)
 
-    # What the sources of a target keep to themselves is in an included file then.
-    flags, headers = _headers(deps, ["-Wno-subobject-linkage"] if textual else []) if srcs else ([], [])
+    if not srcs:
+        flags, headers = [], []
+    elif _is_test_helper(deps):
+        flags, headers = test_headers()
+    else:
+        # What the sources of a target keep to themselves is in an included file then.
+        flags, headers = _headers(deps, ["-Wno-subobject-linkage"] if textual else [])
     native.cc_library(
         name = name,
         srcs = together,
@@ -105,9 +126,7 @@ def _side_by_side(name, srcs):
     })
 
 def jf_test(name, srcs, copts = [], deps = [], size = "small", **kwargs):
-    # GCC 12 takes a text that a test adds up in place for one beyond its bounds once <string> is precompiled.
-    alarms = ["-Wno-array-bounds", "-Wno-stringop-overflow", "-Wno-subobject-linkage"]
-    flags, headers = _headers(deps, alarms, "test_headers")
+    flags, headers = test_headers()
     native.cc_test(
         name = name,
         size = size,
@@ -161,6 +180,7 @@ def jf_protos(name, srcs, deps = [], services = False, **kwargs):
         name = name,
         srcs = [name + "_together.cc"],
         hdrs = headers,
+        copts = QUICK_TO_COMPILE if services else [],
         textual_hdrs = sources,
         deps = deps + ["//bazel:grpc" if services else "//bazel:protobuf"],
         **kwargs

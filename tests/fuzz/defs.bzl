@@ -1,6 +1,6 @@
 """One fuzz target: replayed by `bazel test`, a real fuzzer with --config=fuzz."""
 
-load("//bazel:defs.bzl", "WARNINGS")
+load("//bazel:defs.bzl", "WARNINGS", "test_headers")
 
 def fuzz_target(name, deps, fixtures = [], mutations = 2000):
     """NAME_fuzz.cc over corpus/NAME.
@@ -11,6 +11,7 @@ def fuzz_target(name, deps, fixtures = [], mutations = 2000):
       fixtures: more of the corpus, files of //tests/fixtures/cluster.
       mutations: how many `bazel test` runs.
     """
+    flags, headers = test_headers()
     native.cc_test(
         name = name + "_fuzz",
         size = "small",
@@ -24,9 +25,9 @@ def fuzz_target(name, deps, fixtures = [], mutations = 2000):
             ":with_fuzzer": [],
             "//conditions:default": ["tests/fixtures/cluster/" + fixture for fixture in fixtures],
         }),
-        copts = WARNINGS,
+        copts = WARNINGS + flags,
         data = native.glob(["corpus/" + name + "/*"]) + (["//tests/fixtures/cluster"] if fixtures else []),
-        deps = [":demand"] + deps + select({
+        deps = [":demand"] + deps + headers + select({
             ":with_fuzzer": [],
             "//conditions:default": [":replay_main"],
         }),
