@@ -1,4 +1,4 @@
-// A run's history as text that a person can read, for golden tests and for looking at a seed that failed.
+// A run's history as text that a person can read, for looking at a run that failed.
 #ifndef JETTYFLEET_TESTS_SIMULATION_TRANSCRIPT_H_
 #define JETTYFLEET_TESTS_SIMULATION_TRANSCRIPT_H_
 

@@ -1,5 +1,6 @@
-// Whole drills, record by record, against transcripts that a person has read. `golden_test --update` run from the
-// repository's root writes them anew; read the difference before committing it.
+// Compares the outline of complete drills with golden files. `golden_test --update`, run from the repository's root,
+// rewrites them; read the difference before committing it.
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <cstring>
@@ -8,10 +9,12 @@
 #include <iostream>
 #include <sstream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "tests/simulation/checker.h"
+#include "tests/simulation/outline.h"
 #include "tests/simulation/sim_world.h"
 #include "tests/simulation/transcript.h"
 
@@ -25,6 +28,8 @@ struct GoldenCase {
   SimSetup setup;
   std::function<void(SimWorld*)> plan;
   v1::OperationState outcome;
+  // The reason or the remarks of the result contain each of these.
+  std::vector<std::string> names = {};
   bool must_end = true;
 };
 
@@ -59,7 +64,11 @@ std::vector<GoldenCase> Cases() {
   return {
       {"evict_passes", With(v1::SCENARIO_EVICT), [](SimWorld*) {}, v1::OPERATION_STATE_PASSED},
       {"standby_passes", With(v1::SCENARIO_STANDBY), [](SimWorld*) {}, v1::OPERATION_STATE_PASSED},
-      {"instance_stays_on_the_spare", WithSpare(), [](SimWorld*) {}, v1::OPERATION_STATE_PASSED},
+      {"instance_stays_on_the_spare",
+       WithSpare(),
+       [](SimWorld*) {},
+       v1::OPERATION_STATE_PASSED,
+       {"node-01", "node-03"}},
       {"the_next_one_waits_for_a_page",
        [] {
          SimSetup setup;
@@ -73,13 +82,18 @@ std::vector<GoldenCase> Cases() {
          setup.longest_fill = absl::Seconds(30);
          return setup;
        }(),
-       [](SimWorld* world) { world->cluster().longest_fill = absl::Hours(1000); }, v1::OPERATION_STATE_FAILED},
-      {"operator_aborts", With(v1::SCENARIO_EVICT),
+       [](SimWorld* world) { world->cluster().longest_fill = absl::Hours(1000); },
+       v1::OPERATION_STATE_FAILED,
+       {"node-01", "/ready", "503"}},
+      {"operator_aborts",
+       With(v1::SCENARIO_EVICT),
        [](SimWorld* world) {
          WhenHeld(world, [world] { world->coordinator().Abort("operator alice: the phone rings"); });
        },
-       v1::OPERATION_STATE_ABORTED},
-      {"lock_is_held_by_another", With(v1::SCENARIO_EVICT),
+       v1::OPERATION_STATE_ABORTED,
+       {"alice", "the phone rings"}},
+      {"lock_is_held_by_another",
+       With(v1::SCENARIO_EVICT),
        [](SimWorld* world) {
          v1::CibEntryFact lock;
          lock.set_kind(v1::CibEntryFact::KIND_LOCK);
@@ -89,9 +103,13 @@ std::vector<GoldenCase> Cases() {
          lock.mutable_ends_at()->set_seconds(absl::ToUnixSeconds(SimWorld::Start()) + 90);
          world->cluster().PutEntry("node-01", lock);
        },
-       v1::OPERATION_STATE_REFUSED},
-      {"a_node_is_down", With(v1::SCENARIO_STANDBY),
-       [](SimWorld* world) { world->CrashNode("node-03", absl::Minutes(10)); }, v1::OPERATION_STATE_REFUSED},
+       v1::OPERATION_STATE_REFUSED,
+       {"another-coordinator", "d-20261122-230000-ffff"}},
+      {"a_node_is_down",
+       With(v1::SCENARIO_STANDBY),
+       [](SimWorld* world) { world->CrashNode("node-03", absl::Minutes(10)); },
+       v1::OPERATION_STATE_REFUSED,
+       {"node-03"}},
       {"dc_moves_between_nodes", With(v1::SCENARIO_STANDBY),
        [](SimWorld* world) { At(world, 19, [world] { world->cluster().MoveDc(); }); }, v1::OPERATION_STATE_PASSED},
       {"dc_crashes_mid_drill", With(v1::SCENARIO_EVICT),
@@ -106,7 +124,8 @@ std::vector<GoldenCase> Cases() {
       {"coordinator_restarts_while_a_node_is_out", With(v1::SCENARIO_EVICT),
        [](SimWorld* world) { WhenHeld(world, [world] { world->KillCoordinator(absl::Seconds(3)); }); },
        v1::OPERATION_STATE_PASSED},
-      {"journal_fills_up_while_a_node_is_out", With(v1::SCENARIO_EVICT),
+      {"journal_fills_up_while_a_node_is_out",
+       With(v1::SCENARIO_EVICT),
        [](SimWorld* world) {
          WhenHeld(world, [world] {
            world->history().Add(world->events().WallNow(), HistoryEvent::kJournalFull);
@@ -114,7 +133,8 @@ std::vector<GoldenCase> Cases() {
          });
          At(world, 60, [world] { world->journal().set_room(MemoryJournal::Room::kPlenty); });
        },
-       v1::OPERATION_STATE_FAILED},
+       v1::OPERATION_STATE_FAILED,
+       {"journal", "disk"}},
       {"coordinator_is_gone_for_good",
        [] {
          SimSetup setup;
@@ -122,7 +142,9 @@ std::vector<GoldenCase> Cases() {
          return setup;
        }(),
        [](SimWorld* world) { WhenHeld(world, [world] { world->KillCoordinator(absl::ZeroDuration()); }); },
-       v1::OPERATION_STATE_RUNNING, /*must_end=*/false},
+       v1::OPERATION_STATE_RUNNING,
+       {},
+       /*must_end=*/false},
   };
 }
 
@@ -143,9 +165,18 @@ std::string FirstDifference(const std::string& expected, const std::string& actu
   }
 }
 
+std::string ReasonAndRemarks(const History& history) {
+  std::string text;
+  for (const HistoryEvent& event : history.events()) {
+    const v1::OperationEnded& end = event.record.operation_ended();
+    absl::StrAppend(&text, end.reason(), absl::StrJoin(end.remarks(), "\n"));
+  }
+  return text;
+}
+
 class Golden : public testing::TestWithParam<GoldenCase> {};
 
-TEST_P(Golden, MatchesItsTranscript) {
+TEST_P(Golden, MatchesItsOutline) {
   SimWorld world(GetParam().setup);
   GetParam().plan(&world);
   world.Run();
@@ -153,15 +184,19 @@ TEST_P(Golden, MatchesItsTranscript) {
   EXPECT_EQ(world.outcome(), GetParam().outcome) << transcript;
   const std::vector<std::string> violations = CheckHistory(world.history(), GetParam().must_end);
   EXPECT_TRUE(violations.empty()) << absl::StrJoin(violations, "\n");
+  for (const std::string& name : GetParam().names) {
+    EXPECT_THAT(ReasonAndRemarks(world.history()), testing::HasSubstr(name));
+  }
+  const std::string outline = Outline(world.history());
   const std::string path = absl::StrCat("tests/coordinator/rolling/testdata/", GetParam().name, ".txt");
   if (update) {
-    std::ofstream(path) << transcript;
+    std::ofstream(path) << outline;
     return;
   }
   std::ifstream file(path);
   std::stringstream expected;
   expected << file.rdbuf();
-  EXPECT_EQ(FirstDifference(expected.str(), transcript), "")
+  EXPECT_EQ(FirstDifference(expected.str(), outline), "")
       << "run golden_test --update from the repository's root and read the change";
 }
 
