@@ -251,8 +251,6 @@ class Checker {
         continue;
       }
       if (op_.stays_away.count(node) > 0) continue;
-      // A rollback that passes after its deadline ends in the cleanup, which does not wait for every balancer's check.
-      if (op_.stopped && !op_.spec.rollout().rolls_back().empty() && !serving_[node].empty()) continue;
       if (!IsWholeAgain(node)) Violated("true-success", absl::StrCat(node, " is not whole again"));
     }
     if (op_.spec.scenario() != v1::SCENARIO_STANDBY) return;

@@ -156,7 +156,8 @@ void CheckWindow(const History& history, Violations* violations) {
 }
 
 // The expiry of a lease may let clients in, and so may the coordinator if no other node has served lately. A rollback
-// that finds such clients on a node, and stops early, ends its own drain as every operation has to.
+// that finds such clients on a node, and stops early, ends its own drain as every operation has to. That exception
+// ends when the node is switched or the next operation begins.
 void CheckSmokeTestFirst(const History& history, Violations* violations) {
   constexpr absl::Duration kOutageLingers = absl::Seconds(30);
   std::string faulty;
@@ -172,10 +173,16 @@ void CheckSmokeTestFirst(const History& history, Violations* violations) {
     const v1::StepEntered& entered = event.record.step_entered();
     if (entered.step() == v1::NODE_STEP_DRAIN && has_clients_of_faulty[entered.node()]) {
       drained_with_such_clients.insert(entered.node());
+      returned.erase(entered.node());
+    }
+    if (event.record.has_operation_began()) drained_with_such_clients.clear();
+    if (event.kind == HistoryEvent::kBegun && event.action.has_switch_archive()) {
+      drained_with_such_clients.erase(event.host);
     }
     if (event.kind == HistoryEvent::kSent && event.action.has_set_lb_server() && event.text.empty()) {
       const v1::SetLbServer& change = event.action.set_lb_server();
-      if (change.state() == v1::LbServerFact::ADMIN_STATE_READY && event.at > outage_at + kOutageLingers) {
+      if (change.state() == v1::LbServerFact::ADMIN_STATE_READY && event.at > outage_at + kOutageLingers &&
+          !drained_with_such_clients.contains(change.server())) {
         returned.insert(change.server());
       } else {
         returned.erase(change.server());
@@ -183,7 +190,7 @@ void CheckSmokeTestFirst(const History& history, Violations* violations) {
     }
     const bool serves_faulty = event.kind == HistoryEvent::kServing && !faulty.empty() && event.text == faulty;
     if (event.kind == HistoryEvent::kServing) has_clients_of_faulty[event.host] = serves_faulty;
-    if (!serves_faulty || !returned.contains(event.host) || drained_with_such_clients.contains(event.host)) continue;
+    if (!serves_faulty || !returned.contains(event.host)) continue;
     Report("smoke-first", absl::StrCat(event.host, " was returned with a release that fails its smoke test"), event,
            violations);
   }
