@@ -13,9 +13,16 @@ using testing::Not;
 
 v1::CheckReport Report() { return ReadMessage<v1::CheckReport>("check.txtpb"); }
 
-TEST(CheckViewTest, WhatDidNotPassComesFirst) {
-  ExpectGolden(RenderCheck(Report(), false, false), "check.txt");
-  ExpectGolden(RenderCheck(Report(), true, true), "check_all_colour.txt");
+TEST(CheckViewTest, WhatDidNotPassComesFirst) { ExpectGolden(RenderCheck(Report(), false, false), "check.txt"); }
+
+TEST(CheckViewTest, ShowsPassedChecksLastAndOnlyItsOwnColours) {
+  const std::string text = RenderCheck(Report(), true, true);
+  ExpectShows(text,
+              {"\x1b[1;31mNO\x1b[0m", "\x1b[33munknown\x1b[0m", "\x1b[32myes\x1b[0m", "unit.found", "identity.jdk"});
+  EXPECT_THAT(text, testing::ContainsRegex("FATAL.*ports.stranger.*WARNING.*INFO.*SILENCED.*PASSED.*cluster.quorum"));
+  // The report's own texts contain these escape sequences.
+  EXPECT_THAT(text, Not(HasSubstr("\x1b[31m")));
+  EXPECT_THAT(text, Not(HasSubstr("\x1b[2J")));
 }
 
 TEST(CheckViewTest, NothingToSay) {

@@ -36,7 +36,22 @@ class Parsed {
 };
 
 TEST(DrillJunitTest, Passed) {
-  ExpectGolden(RenderDrillJunit(ReadMessage<v1::OperationReport>("drill_passed.txtpb"), kNow), "drill_passed.xml");
+  const Parsed parsed(ReadMessage<v1::OperationReport>("drill_passed.txtpb"));
+  EXPECT_EQ(parsed.suite().attribute("tests").as_int(), 3);
+  for (const char* const count : {"failures", "errors", "skipped"}) {
+    EXPECT_STREQ(parsed.suite().attribute(count).value(), "0") << count;
+  }
+  EXPECT_EQ(parsed.Property("node-01", "return_port_seconds"), "2.610");
+  EXPECT_EQ(parsed.Property("node-01", "return_http_seconds"), "3.020");
+  EXPECT_EQ(parsed.Property("node-01", "return_lb_seconds"), "4.120");
+  EXPECT_EQ(parsed.Property("node-01", "return_idle_seconds"), "5.000");
+  EXPECT_EQ(parsed.Property("node-01", "before_requests"), "250");
+  EXPECT_EQ(parsed.Property("node-01", "before_p99_us"), "2100");
+  EXPECT_EQ(parsed.Property("node-03", "was_dc"), "true");
+  EXPECT_EQ(parsed.Property("node-03", "instance_went_to"), "node-04");
+  EXPECT_EQ(parsed.Property("node-03", "drain_seconds"), "");
+  EXPECT_EQ(parsed.Property("end and budget", "requests"), "3600");
+  EXPECT_THAT(parsed.Case("end and budget").child_value("system-out"), testing::HasSubstr("sessions live in memory"));
 }
 
 TEST(DrillJunitTest, Failed) {

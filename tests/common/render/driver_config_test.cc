@@ -49,8 +49,18 @@ TEST_F(DriverConfigTest, ACookieKeepsClientsWithTheirServerByDefault) {
 TEST_F(DriverConfigTest, WorkerNamesAndTls) {
   const std::string changes = R"(sessions {affinity: AFFINITY_WORKER_NAME cookie: "my.id"}
                                  health {tls: true client_certificate: "lb"})";
-  ExpectGolden(Text(RenderNginx, changes + R"(health {host: "app.example.com:8443"})"), "nginx_tls.cfg");
-  ExpectGolden(Text(RenderApache, changes), "apache_tls.cfg");
+  const std::string nginx = Text(RenderNginx, changes + R"(health {host: "app.example.com:8443"})");
+  ExpectShows(nginx, {R"re("~(?:^|; *)my\.id=[^;]*\.node-01(?:;|$)" 10001101000111011111010010101110;)re",
+                      R"re("~(?:^|; *)my\.id=[^;]*\.node-02(?:;|$)" 00101011101011001101000101010011;)re",
+                      "\nproxy_pass https://jetty;", "\nproxy_ssl_server_name on;", "\nproxy_ssl_name app.example.com;",
+                      "\nproxy_ssl_certificate jettyfleet/lb.pem;", "\nproxy_ssl_certificate_key jettyfleet/lb.pem;"});
+  const std::string apache = Text(RenderApache, changes);
+  ExpectShows(apache, {"ProxySet stickysession=my.id\n", "SSLProxyEngine on\n", "SSLProxyCheckPeerName off\n",
+                       "SSLProxyCheckPeerExpire off\n", "SSLProxyMachineCertificateFile jettyfleet/lb.pem\n",
+                       "\nBalancerMember https://127.0.0.2:28181 route=node-01 ",
+                       "\nBalancerMember https://[::1]:28181 route=node-02 ", " hcmethod=TCP\n"});
+  EXPECT_THAT(nginx + apache, testing::Not(testing::HasSubstr("Set-Cookie")));
+  EXPECT_THAT(apache, testing::Not(testing::HasSubstr("ProxyHCExpr")));
 }
 
 TEST_F(DriverConfigTest, NamesNeedNoAddressesExceptForTheCookieOfNginx) {

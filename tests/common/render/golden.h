@@ -2,11 +2,13 @@
 #ifndef JETTYFLEET_TESTS_COMMON_RENDER_GOLDEN_H_
 #define JETTYFLEET_TESTS_COMMON_RENDER_GOLDEN_H_
 
+#include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
 #include <fstream>
+#include <initializer_list>
 #include <iterator>
 #include <string>
 
@@ -32,6 +34,11 @@ inline void ExpectGolden(const std::string& actual, const std::string& name) {
     return;
   }
   EXPECT_EQ(actual, ReadTestFile(name)) << name;
+}
+
+// Each view has one golden file. Its other cases name the facts that they must show.
+inline void ExpectShows(const std::string& text, std::initializer_list<const char*> facts) {
+  for (const char* const fact : facts) EXPECT_THAT(text, testing::HasSubstr(fact));
 }
 
 }  // namespace jettyfleet

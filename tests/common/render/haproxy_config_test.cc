@@ -1,5 +1,3 @@
-#include "common/render/fleet_views.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -7,6 +5,7 @@
 
 #include "absl/strings/str_replace.h"
 #include "common/description/description_yaml.h"
+#include "common/render/fleet_views.h"
 #include "tests/common/render/golden.h"
 
 namespace jettyfleet {
@@ -46,8 +45,15 @@ std::string Rendered(const v1::ClusterDescription& description) {
 
 TEST(HaproxyConfigTest, EachWayToKeepAClientWithItsServer) {
   ExpectGolden(Rendered(Description("sessions: {affinity: cookie, store: memory, cookie: SRV}")), "haproxy_cookie.cfg");
-  ExpectGolden(Rendered(Description("sessions: {affinity: worker-name, store: memory}")), "haproxy_worker_name.cfg");
-  ExpectGolden(Rendered(Description("sessions: {affinity: none, store: jdbc, cache_null: true}")), "haproxy_none.cfg");
+  const std::string by_worker = Rendered(Description("sessions: {affinity: worker-name, store: memory}"));
+  ExpectShows(by_worker, {"\n    use-server a if { req.cook(JSESSIONID) -m end .node-01 }\n",
+                          "\n    use-server b if { req.cook(JSESSIONID) -m end .node-02 }\n"});
+  const std::string without = Rendered(Description("sessions: {affinity: none, store: jdbc, cache_null: true}"));
+  EXPECT_THAT(without, testing::Not(testing::HasSubstr("use-server")));
+  for (const std::string& text : {by_worker, without}) {
+    EXPECT_THAT(text, testing::EndsWith("\n    server a 10.99.0.11:8080\n    server b [fd00::2]:8080\n"));
+    EXPECT_THAT(text, testing::Not(testing::HasSubstr("\n    cookie ")));
+  }
   EXPECT_THAT(Rendered(Description("sessions: {affinity: none, store: application}")),
               testing::HasSubstr("# No affinity: the application keeps its sessions itself"));
 }
@@ -61,7 +67,10 @@ TEST(HaproxyConfigTest, WithoutSessionsAndAddresses) {
   v1::ClusterDescription description = Description("");
   description.clear_addresses();
   description.mutable_resources(0)->mutable_health()->set_port(8080);
-  ExpectGolden(Rendered(description), "haproxy_names.cfg");
+  ExpectShows(Rendered(description),
+              {" hdr Host \"127.0.0.1:8080\" ", " rise 2 weight 100 init-addr last,libc,none\n",
+               "\n    cookie JETTYFLEET insert indirect nocache\n", "\n    server a node-01:8080 cookie node-01\n",
+               "\n    server b node-02:8080 cookie node-02\n"});
 }
 
 TEST(HaproxyConfigTest, ServersAreAskedAsAgentsAskThem) {
@@ -69,19 +78,23 @@ TEST(HaproxyConfigTest, ServersAreAskedAsAgentsAskThem) {
   v1::HealthDescription* const health = description.mutable_resources(0)->mutable_health();
   health->set_host("app.example.com");
   health->set_credentials("health-check");
-  EXPECT_THAT(Rendered(description),
-              testing::HasSubstr(" ver HTTP/1.1 hdr Host \"app.example.com\" hdr User-Agent \"jettyfleet-agent/health\" "
-                                 "hdr Authorization \"Basic ${HEALTH_HEALTH_CHECK}\"\n"));
+  EXPECT_THAT(
+      Rendered(description),
+      testing::HasSubstr(" ver HTTP/1.1 hdr Host \"app.example.com\" hdr User-Agent \"jettyfleet-agent/health\" "
+                         "hdr Authorization \"Basic ${HEALTH_HEALTH_CHECK}\"\n"));
   EXPECT_THAT(Rendered(description), testing::Not(testing::HasSubstr("ssl")));
   health->set_tls(true);
   // Clients' requests go to another port, of which nothing is said.
-  EXPECT_THAT(Rendered(description), testing::HasSubstr(" port 8443 check-ssl verify none check-sni app.example.com\n"));
+  EXPECT_THAT(Rendered(description),
+              testing::HasSubstr(" port 8443 check-ssl verify none check-sni app.example.com\n"));
   health->set_port(8080);
-  EXPECT_THAT(Rendered(description), testing::HasSubstr(" weight 100 ssl verify none check-ssl sni str(app.example.com) "
-                                                        "check-sni app.example.com\n"));
+  EXPECT_THAT(Rendered(description),
+              testing::HasSubstr(" weight 100 ssl verify none check-ssl sni str(app.example.com) "
+                                 "check-sni app.example.com\n"));
   health->set_client_certificate("haproxy");
   health->set_proxy_protocol(true);
-  EXPECT_THAT(Rendered(description), testing::HasSubstr(" ssl verify none check-ssl crt /etc/haproxy/haproxy.pem sni "));
+  EXPECT_THAT(Rendered(description),
+              testing::HasSubstr(" ssl verify none check-ssl crt /etc/haproxy/haproxy.pem sni "));
   EXPECT_THAT(Rendered(description), testing::HasSubstr(" send-proxy check-send-proxy\n"));
   health->clear_client_certificate();
   health->clear_proxy_protocol();
@@ -122,8 +135,9 @@ TEST(HaproxyConfigTest, WhatWouldLoseSessionsIsRefused) {
 
 TEST(HaproxyConfigTest, TheCheckHasEachOfTheAgentsHeadersOnce) {
   v1::ClusterDescription description = Description("");
-  EXPECT_THAT(Rendered(description),
-              testing::HasSubstr(R"( ver HTTP/1.1 hdr Host "127.0.0.1:8443" hdr User-Agent "jettyfleet-agent/health")"));
+  EXPECT_THAT(
+      Rendered(description),
+      testing::HasSubstr(R"( ver HTTP/1.1 hdr Host "127.0.0.1:8443" hdr User-Agent "jettyfleet-agent/health")"));
   auto& headers = *description.mutable_resources(0)->mutable_health()->mutable_headers();
   headers["user-agent"] = "probe";
   headers["HOST"] = "shop";

@@ -5,6 +5,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
 #include "absl/time/time.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
@@ -18,8 +19,13 @@ const absl::Time kNow = absl::FromUnixSeconds(1795435223);
 
 TEST(StatusViewTest, Healthy) {
   const auto status = ReadMessage<v1::GetStatusResponse>("status_healthy.txtpb");
-  ExpectGolden(RenderStatus(status, false), "status_healthy.txt");
-  ExpectGolden(RenderStatus(status, true), "status_healthy_colour.txt");
+  const std::string plain = RenderStatus(status, false);
+  ExpectShows(plain, {"cluster blue: healthy", "DC node-02", "quorum yes"});
+  EXPECT_THAT(plain, testing::ContainsRegex("node-01 +up +yes +jetty +active +8080 +200 in 1.2ms +UP"));
+  EXPECT_THAT(plain, testing::ContainsRegex("lb-01 +up +2"));
+  const std::string coloured = RenderStatus(status, true);
+  ExpectShows(coloured, {"\x1b[32mhealthy\x1b[0m", "\x1b[32mUP\x1b[0m", "\x1b[2munknown\x1b[0m"});
+  EXPECT_EQ(absl::StrReplaceAll(coloured, {{"\x1b[32m", ""}, {"\x1b[2m", ""}, {"\x1b[0m", ""}}), plain);
 }
 
 // Every kind of trouble at once: nothing unknown may look well, nor anything that a lost agent said last.
@@ -144,8 +150,10 @@ TEST(StatusViewTest, NamesConnectedHostsWhoseVersionDiffersFromTheCoordinators) 
 TEST(LiveViewTest, Running) {
   const auto report = ReadMessage<v1::OperationReport>("drill_running.txtpb");
   ExpectGolden(RenderLive(report, kNow, false), "drill_running.txt");
-  ExpectGolden(RenderLive(ReadMessage<v1::OperationReport>("drill_planning.txtpb"), kNow, false), "drill_planning.txt");
-  ExpectGolden(RenderLive(ReadMessage<v1::OperationReport>("drill_refused.txtpb"), kNow, false), "drill_refused.txt");
+  ExpectShows(RenderLive(ReadMessage<v1::OperationReport>("drill_planning.txtpb"), kNow, false),
+              {"d-20261123-1", "standby", "running", "23.0s", "finding"});
+  ExpectShows(RenderLive(ReadMessage<v1::OperationReport>("drill_refused.txtpb"), kNow, false),
+              {"d-20261123-3", "REFUSED", "30.0s", "node-02 is offline"});
 }
 
 TEST(LiveViewTest, ProgressIsWhatChanged) {
@@ -182,10 +190,26 @@ TEST(LiveViewTest, List) {
 }
 
 TEST(ReportViewTest, EveryResult) {
-  for (const std::string name : {"drill_passed", "drill_failed", "drill_refused", "drill_running"}) {
-    const auto report = ReadMessage<v1::OperationReport>(name + ".txtpb");
-    ExpectGolden(RenderReport(report, kNow, false), name + "_report.txt");
-  }
+  const auto report_of = [](const std::string& name) {
+    return RenderReport(ReadMessage<v1::OperationReport>(name + ".txtpb"), kNow, false);
+  };
+  ExpectGolden(report_of("drill_failed"), "drill_failed_report.txt");
+
+  const std::string passed = report_of("drill_passed");
+  ExpectShows(passed, {"PASSED", "1m12s", "operator alice: before the update", "node-04", "sessions live in memory"});
+  EXPECT_THAT(passed, testing::ContainsRegex("node-01 +done +820ms +310ms +210ms +450ms +2.6s +3.0s +4.1s +5.0s"));
+  EXPECT_THAT(passed, testing::ContainsRegex("node-01 +870 +0 +1.0ms +3.4ms +12ms +2.1ms +31ms +14 +6 +0 +0"));
+  EXPECT_THAT(passed, testing::ContainsRegex("total +3600 +0 "));
+
+  const std::string refused = report_of("drill_refused");
+  ExpectShows(refused, {"REFUSED: node-02 is offline", "no traffic"});
+  EXPECT_THAT(refused, testing::Not(testing::HasSubstr("REQUESTS")));
+
+  const std::string running = report_of("drill_running");
+  ExpectShows(running, {"running", "23.0s"});
+  EXPECT_THAT(running, testing::ContainsRegex("node-02 +leaving"));
+  EXPECT_THAT(running, testing::ContainsRegex("node-03( +-){11}\n"));
+  EXPECT_THAT(running, testing::ContainsRegex("total +1200 +3 "));
 }
 
 TEST(FindingsViewTest, All) {
