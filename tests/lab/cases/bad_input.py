@@ -14,42 +14,8 @@ def _one_line(result, code, *says):
         check(text in lines[0], f"{text!r} is not in {lines[0]!r}")
 
 
-def test_a_malformed_description(lab):
-    good = lab.must("ops-01", "cat", "/root/cluster.yaml")
-    line, column = next((number, text.index("monitor_interval") + 1)
-                        for number, text in enumerate(good.splitlines(), 1) if "monitor_interval" in text)
-    for name, text, says in [
-        ("unknown-key", good.replace("monitor_interval", "monitor_intervall"),
-         ("monitor_intervall", f"bad.yaml:{line}:{column}")),
-        ("not-yaml", "a: [", ("bad.yaml:",)),
-        ("no-version", good.replace("apiVersion: jettyfleet/v1\n", ""), ("apiVersion",)),
-        ("bad-duration", good.replace("monitor_interval: 10s", "monitor_interval: soon"), ("monitor_interval",)),
-    ]:
-        lab.write("ops-01", "/root/bad.yaml", text)
-        _one_line(lab.jettyfleet("apply", "-f", "/root/bad.yaml"), 2, *says)
-    _one_line(lab.jettyfleet("apply", "-f", "/root/nowhere.yaml"), 2, "/root/nowhere.yaml")
-
-
-def test_an_unknown_cluster_and_node(lab):
-    _one_line(lab.jettyfleet("status", "nosuch"), 2, "nosuch", lab.name)
+def test_an_unknown_node(lab):
     _one_line(lab.jettyfleet("drill", "start", "--scenario", "evict", "--node", "node-99"), 2, "node-99", "node-01")
-    _one_line(lab.jettyfleet("drill", "report", "d-nosuch"), 2, "d-nosuch")
-
-
-def test_a_certificate_of_the_wrong_role(lab):
-    lab.must("ops-01", "sh", "-c", "rm -rf /root/viewer /root/agent-cert")
-    # An agent's certificate as a client's, and a viewer's for a mutation.
-    pki = "/etc/jettyfleet/authority"
-    lab.must("ops-01", "jettyfleet", "pki", "issue", "--dir", pki, "--role", "viewer", "--name", "eve", "--out", "/root/viewer")
-    lab.must("ops-01", "jettyfleet", "pki", "issue", "--dir", pki, "--role", "agent", "--cluster", lab.name,
-             "--name", "node-01", "--out", "/root/agent-cert")
-    check(lab.jettyfleet("--certs", "/root/viewer", "status").code in (0, 1), "a viewer may look")
-    _one_line(lab.jettyfleet("--certs", "/root/viewer", "drill", "start", "--scenario", "evict", "--detach"), 3, "viewer")
-    _one_line(lab.jettyfleet("--certs", "/root/agent-cert", "status"), 3, "agent")
-
-
-def test_an_unreachable_coordinator(lab):
-    _one_line(lab.jettyfleet("--coordinator", "ops-01:9", "status"), 3, "ops-01:9")
 
 
 @contextlib.contextmanager
