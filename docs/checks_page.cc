@@ -94,8 +94,8 @@ If one of these is missing, the checks that need it report unknown.
 ## What it does on the nodes
 
 - **Marker files.** In each directory that the application writes to, every node creates an empty file
-  `jettyfleet-marker-…`. If another node sees the file, the directory is shared. The files are removed when the check
-  ends, when the caller disconnects, or when the agent starts. They never remain for more than a few minutes. Nothing
+  `jettyfleet-marker-…`. If another node sees the file, the directory is shared. The files are removed right after the
+  check, when the caller disconnects, or when the agent starts. They never remain for more than a few minutes. Nothing
   else is changed.
 - **Requests.** Through each load balancer, four clients with their own cookies send four requests each.
 - **Files.** Jetty's files are read with the permissions of Jetty's user. They are read as root only if no other user

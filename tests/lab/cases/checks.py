@@ -16,6 +16,8 @@ START_D = "/etc/jetty9/start.d"
 WAR = "/var/lib/jetty9/webapps/counter.war"
 HAPROXY = "/etc/haproxy/haproxy.cfg"
 DROP_INS = "/run/systemd/system/jetty9.service.d"
+MARKERS = ("find / -xdev -name 'jettyfleet-marker-*' 2>/dev/null; find /var/lib/jetty9 -name 'jettyfleet-marker-*'; "
+           "systemctl list-timers --all --no-legend 'jettyfleet-marker-*'")
 
 YES, NO = "ANSWER_YES", "ANSWER_NO"
 
@@ -110,14 +112,19 @@ def _both(*steps):
     return do
 
 
+def _wait_for_markers_to_go(lab):
+    """A check answers before its agents have removed their markers. They have 10 s for that; a marker's own timer
+    ends it only after more than a minute."""
+    def are_gone():
+        return not any(lab.must(node, "sh", "-c", MARKERS).strip() for node in lab.nodes)
+    lab.wait_until("the markers of the check to be removed", are_gone, 10)
+
+
 def test_a_healthy_cluster_has_no_fatal_finding(lab):
     findings = _findings(lab)
     fatal = [f for f in findings.values() if f["severity"] == "SEVERITY_FATAL" and f["passed"] != YES]
     check(not fatal, f"fatal on a healthy lab: {fatal}")
-    markers = "find / -xdev -name 'jettyfleet-marker-*' 2>/dev/null; find /var/lib/jetty9 -name 'jettyfleet-marker-*'"
-    for node in lab.nodes:
-        left = lab.must(node, "sh", "-c", markers).strip()
-        check(not left, f"markers are left on {node}: {left}")
+    _wait_for_markers_to_go(lab)
     for form in ("text", "json", "junit"):
         done = lab.jettyfleet("check", "-o", form)
         check(done.code in (0, 1) and done.out.strip(), str(done))
@@ -190,11 +197,15 @@ def test_full_checks_of_quorum_and_the_ring(lab):
 
 def test_checks_of_clocks(lab):
     drop_in = "/run/systemd/system/jettyfleet-agent.service.d/skew.conf"
+    # Only the time of day is wrong, as on a real host. With a shifted monotonic clock, the agent's timers would be late.
     _fires(lab, {"cluster.clocks": "30"},
            _sh(lab, NODE, f"mkdir -p $(dirname {drop_in}) && printf '[Service]\\nEnvironment=LD_PRELOAD="
-               f"%s FAKETIME=+30s\\n' $(find /usr/lib -name libfaketimeMT.so.1) > {drop_in} && "
+               f"%s FAKETIME=+30s FAKETIME_DONT_FAKE_MONOTONIC=1\\n' $(find /usr/lib -name libfaketimeMT.so.1) > {drop_in} && "
                "systemctl daemon-reload && systemctl restart jettyfleet-agent"),
-           _sh(lab, NODE, f"rm {drop_in} && systemctl daemon-reload && systemctl restart jettyfleet-agent"), [NODE])
+           # A restart would interrupt the removal of the markers, and the test would have to wait for their timer.
+           _both(lambda: _wait_for_markers_to_go(lab),
+                 _sh(lab, NODE, f"rm {drop_in} && systemctl daemon-reload && systemctl restart jettyfleet-agent")),
+           [NODE])
 
 
 def test_checks_of_the_unit(lab):
