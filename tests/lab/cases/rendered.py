@@ -29,12 +29,16 @@ def _restart(lab: Lab, balancer: str) -> None:
     lab.wait_until("every server to be up", lambda: lab.jettyfleet("route", "show").code == 0, 30)
 
 
+def rendered_backend(lab: Lab, balancer: str) -> str:
+    return lab.must("ops-01", "jettyfleet", "route", "render", "haproxy", "-f", "/root/cluster.yaml",
+                    "--host", balancer)
+
+
 @contextlib.contextmanager
-def _rendered(lab: Lab) -> Iterator[str]:
+def rendered_haproxy(lab: Lab) -> Iterator[str]:
     """Replaces the lab's backend and drop-in on the first load balancer, and yields its name."""
     balancer = lab.load_balancers[0]
-    text = lab.must("ops-01", "jettyfleet", "route", "render", "haproxy", "-f", "/root/cluster.yaml",
-                    "--host", balancer)
+    text = rendered_backend(lab, balancer)
     drop_in = "".join(re.findall(r"^#     (\[Service\]\n|Exec.*\n)", text, re.MULTILINE))
     lab.must(balancer, "sh", "-c", f"cp -p {MAIN} /root/main.kept; cp -a {DROP_INS} /root/drop-ins.kept")
     try:
@@ -44,7 +48,7 @@ def _rendered(lab: Lab) -> Iterator[str]:
         lab.write(balancer, f"{DROP_INS}/directory.conf", READS_A_DIRECTORY)
         # Only the printed backend may provide what protects against a power cut.
         lab.must(balancer, "sed", "-i", "-E", "-e", "/^backend jetty$/,/^$/d",
-                 "-e", "/srvtcpka|http-server-close|redispatch|retry-on/d", MAIN)
+                 "-e", "/srvtcpka|http-server-close|redispatch|retry-on|timeout check/d", MAIN)
         _restart(lab, balancer)
         yield balancer
     finally:
@@ -72,7 +76,7 @@ def _finding(lab: Lab, name: str) -> str:
 
 def test_uploads_reach_a_slow_reader_and_a_paused_jvm(lab):
     node = lab.nodes[0]
-    with _rendered(lab) as balancer:
+    with rendered_haproxy(lab) as balancer:
         _check_arrived(_start_uploads(lab, balancer, node, "?wait=5"), "that is read after 5 s")
         # The uploads have chosen their server before its health checks can fail.
         uploads = _start_uploads(lab, balancer, node, "?wait=3")
@@ -89,7 +93,7 @@ def test_uploads_reach_a_slow_reader_and_a_paused_jvm(lab):
 
 
 def test_a_reload_checks_the_files_that_haproxy_reads(lab):
-    with _rendered(lab) as balancer:
+    with rendered_haproxy(lab) as balancer:
         lab.must(balancer, "systemctl", "reload", "haproxy")
         check(DIRECTORY not in _finding(lab, "routing.saved-states"), "the printed drop-in is found wanting")
         lab.write(balancer, f"{DIRECTORY}/mistake.cfg", "backend other\n    no-such-keyword\n")

@@ -158,10 +158,10 @@ def _to_one_host(pair: Pair) -> None:
     _move_back(pair)
 
 
-def _set_check_timeout(lab: Lab, line: str) -> None:
-    """Of HAProxy's health checks; empty: as it was."""
+def _set_check_timeout(lab: Lab, time_limit: str) -> None:
+    """Sets the time limit of HAProxy's health checks."""
     for host in lab.load_balancers:
-        lab.must(host, "sh", "-c", f"sed -i -e '/^ *timeout check/d' -e 's/^defaults.*/&{line}/' {HAPROXY} && "
+        lab.must(host, "sh", "-c", f"sed -i 's/timeout check .*/timeout check {time_limit}/' {HAPROXY} && "
                                    "systemctl reload haproxy")
 
 
@@ -171,7 +171,7 @@ def on_two_hosts(lab: Lab, kind: type[Pair] = Pair) -> Iterator[Pair]:
     # Hosts that boot take this machine's time from the others. The Jetty on them serves nobody meanwhile, and the rest
     # may take longer to answer than HAProxy gives them in a lab.
     lab.must(pair.first, "pcs", "resource", "disable", "jetty-clone")
-    _set_check_timeout(lab, r"\n    timeout check 3s")
+    _set_check_timeout(lab, "3s")
     try:
         _to_two_hosts(pair)
         yield pair
@@ -181,7 +181,7 @@ def on_two_hosts(lab: Lab, kind: type[Pair] = Pair) -> Iterator[Pair]:
         raise
     finally:
         _to_one_host(pair)
-        _set_check_timeout(lab, "")
+        _set_check_timeout(lab, "2s")
         lab.must(pair.first, "pcs", "resource", "enable", "jetty-clone")
 
 

@@ -13,6 +13,7 @@ defaults
     mode http
     option http-server-close
     timeout connect 2s
+    timeout check 2s
     timeout queue 1m
     timeout client 30s
     timeout server 30s
