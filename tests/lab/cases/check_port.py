@@ -14,10 +14,11 @@ from suite import harm
 
 PORT = 8079
 SOCKET = f"jettyfleet-check@{PORT}.socket"
-# Neither response times nor the time that a JVM takes to start are tested here.
-LENIENT = ("--bake", "1s", "--budget-slower", "0", "--step-deadline", "3m", "--lease", "10m")
+# The response-time check can fail a good release on a busy machine.
+QUICK = ("--bake", "1s", "--budget-slower", "0")
 CURL_CANNOT_CONNECT = 7
 NOBODY_CHECKS = "no load balancer has checked it"
+UNOBSERVED = "cannot observe"
 CADDY = """{{
     auto_https off
     admin off
@@ -107,12 +108,18 @@ def daemons_killed(lab):
             lab.must(host, "systemctl", "start", unit)
 
 
-def test_clients_of_balancers_that_nobody_steers_feel_nothing(lab):
+def test_no_request_fails_in_a_restart_behind_check_ports(lab):
     with _others(lab), Visitors(lab, port=81) as of_caddy:
-        for what in (["drill", "start", "--scenario", "evict", "--node", lab.other_than_dc()],
-                     ["rollout", "start", "--restart", *LENIENT]):
-            said = lab.jettyfleet(*what, "--why", "lab test")
-            check(said.code == 0 and "cannot observe the load balancer" in said.out, str(said))
+        restart = lab.jettyfleet("rollout", "start", "--restart", *QUICK, "--why", "lab test")
+        check(restart.code == 0 and UNOBSERVED in restart.out, str(restart))
+        of_caddy.check_that_nobody_felt_it()
+
+
+def test_no_request_fails_in_a_drill_behind_check_ports(lab):
+    with _others(lab), Visitors(lab, port=81) as of_caddy:
+        drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--node", lab.other_than_dc(),
+                               "--why", "lab test")
+        check(drill.code == 0 and UNOBSERVED in drill.out, str(drill))
         of_caddy.check_that_nobody_felt_it()
         for what, says in ((["status"], "check port open"), (["route", "show"], "not observed"),
                            (["check", "--only", "routing"], "passed")):
@@ -128,8 +135,8 @@ def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
         with _others(lab), Visitors(lab, port=81) as of_caddy:
             lab.must(lab.nodes[0], "touch", "/run/reboot-required")
             for what in (["start", "--archive", archive], ["start", "--task", "os-update"]):
-                said = lab.jettyfleet("rollout", *what, *LENIENT, "--why", "lab test", timeout=900)
-                check(said.code == 0 and "cannot observe the load balancer" in said.out, str(said))
+                said = lab.jettyfleet("rollout", *what, *QUICK, "--why", "lab test", timeout=900)
+                check(said.code == 0 and UNOBSERVED in said.out, str(said))
             check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
             installed = [package_archive.version(lab, node, "zlib1g") for node in lab.nodes]
             check(all(version.endswith("+lab1") for version in installed), f"zlib1g is {installed}")
@@ -144,7 +151,9 @@ def test_full_a_bad_release_is_taken_back_behind_a_closed_port(lab):
     archive, before = push(lab, wars.counter("0.1")), lab.versions()
     with _others(lab), Visitors(lab, port=81) as of_caddy:
         said = lab.jettyfleet("rollout", "start", "--archive", archive, "--step-deadline", "20s", "--why", "lab test")
-        check(said.code == 1 and "for the rollback that follows" in said.out, str(said))
+        check(said.code == 1, str(said))
+        failed = lab.report(re.findall(r"(ro-\S+)-back", said.out)[0])
+        check(failed.get("keptOut") == [failed["nodes"][0]["node"]], f"the changed node was not kept out: {failed}")
         check("systemctl stop" not in said.out, f"that timer is what opens the port again: {said}")
         back = lab.wait_for_end(re.findall(r"ro-\S+-back", said.out)[0])
         check(back["state"] == PASSED and lab.versions() == before, str(back))

@@ -32,7 +32,6 @@ def _describe(lab, driver, port):
     addresses = ", ".join(f"{node}: {layout.Lab(lab.name).address(node)}" for node in lab.nodes)
     text = lab.must("ops-01", "cat", "/root/cluster.yaml").replace(f"//{HOST}/", f"//{HOST}:{port}/")
     text = text.replace("    backend:", f"    driver: {driver}\n    backend:")
-    text = re.sub(r"requests_per_second: \d+", "requests_per_second: 10", text)
     lab.write("ops-01", DESCRIPTION, f"{text}addresses: {{{addresses}}}\n")
 
 
@@ -51,8 +50,6 @@ def _behind(lab, kind, edit=lambda files: files):
                     "/^ *server node-/d", "/^ *cookie /d", "/^ *default-server /d"):
             _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
             yield
-            # HAProxy's first checks would time out on every node while this page is compiled.
-            lab.must(HOST, "curl", "-fs", *(f"{lab.url(node)}/counter/health.jsp" for node in lab.nodes))
     finally:
         _apply_original(lab)
         lab.wait_until("HAProxy's last request to the balancer to end",
@@ -71,15 +68,15 @@ def _drill_rollout_and_patch_night(lab):
     version = f"6.{time.time_ns() // 1_000_000}"
     _succeeds(lab, *rollout, "--archive", push(lab, wars.counter(version), version))
     check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
-    before = {node: package_archive.version(lab, node, "hostname") for node in lab.nodes}
-    package_archive.make(lab, ["hostname"])
+    before = {node: package_archive.version(lab, node, "zlib1g") for node in lab.nodes}
+    package_archive.make(lab, ["zlib1g"])
     try:
         lab.must(lab.nodes[0], "touch", "/run/reboot-required")
         _succeeds(lab, *rollout, "--task", "os-update")
     finally:
         package_archive.remove(lab)
     for node in lab.nodes:
-        check(package_archive.version(lab, node, "hostname") != before[node], f"{node} was not updated")
+        check(package_archive.version(lab, node, "zlib1g") != before[node], f"{node} was not updated")
 
 
 def _drain_survives_a_reload_and_ends_with_its_lease(lab):

@@ -100,14 +100,14 @@ def test_every_node_serves_the_new_version_and_then_the_old_one(lab):
     old = lab.versions()
     archive = _new(lab)
     with Visitors(lab) as visitors:
-        # With visitors, any other bake time may be extended by two minutes for each node to compare their requests.
-        rollout = _begin(lab, archive, "--canary", "1", "--pause-after-canaries", "--lease", "5m", bake="0s")
+        rollout = _begin(lab, archive, "--canary", "1", "--pause-after-canaries", "--lease", "5m")
 
         def rests():
             report = lab.report(rollout)
             check(report["state"] not in (PASSED, FAILED), f"it ended instead of resting: {report.get('reason')}")
             return report if report["state"].endswith("_PAUSED") else None
-        resting = lab.wait_until("the rollout to rest", rests, 120)
+        # The bake time may be extended by two minutes to compare the visitors' requests.
+        resting = lab.wait_until("the rollout to rest", rests, 120 + 120)
         canary = resting["nodes"][0]["node"]
         changed = [node for node, digest in digests(lab).items() if digest != before]
         check(changed == [canary], f"the canary is {canary}, changed are {changed}")

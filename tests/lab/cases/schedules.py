@@ -4,7 +4,7 @@ import json
 import subprocess
 import time
 
-from harness import check
+from harness import Failure, check
 from labkit import layout
 from suite import harm
 
@@ -52,7 +52,10 @@ def _its_drill(lab):
     def look():
         openings = lab.json("schedule", "history").get("openings", [])
         return openings and openings[0]["opening"]["operationIds"] and openings[0]["opening"]["operationIds"][0]
-    return lab.wait_until("the schedule to open and to drill", look, 120)
+    try:
+        return lab.wait_until("the schedule to open and to drill", look, 120)
+    except Failure as failure:
+        raise Failure(f"{failure}: {lab.json('schedule', 'list')} {lab.json('schedule', 'history')}") from None
 
 
 def _opening(lab):
