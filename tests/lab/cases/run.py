@@ -10,7 +10,7 @@ import time
 import traceback
 
 import harness
-from suite import catalogue, harm
+from suite import catalogue, harm, table
 
 import beginning
 import follow
@@ -29,9 +29,10 @@ def main():
     options = arguments.parse_args()
 
     lab = harness.Lab(options.name, options.seed, options.rounds)
-    tests = ([catalogue.Test(options.test, getattr(catalogue.function(options.test), "bare", False))] if options.test
-             else catalogue.tests(len(lab.clusters), options.full, options.only, lab.settings.shape,
-                                  lab.settings.family, lab.settings.machines))
+    names = [options.test] if options.test else [
+        name for name in suited_to(lab.settings)
+        if (options.full or ".test_full_" not in name) and any(text in name for text in options.only or [""])]
+    tests = [catalogue.test_of(name) for name in names]
     if not tests:
         arguments.error(f"no test's name holds any of {options.only}")
     passed, failed = [], []
@@ -54,6 +55,24 @@ def main():
         print(f"  lab  failed: {name}")
     print(f"lab: {len(passed)} passed, {len(failed)} failed")
     return 1 if failed else 0
+
+
+def suited_to(settings):
+    """Returns the tests that the table runs on labs with these hosts."""
+    def value(options, name, default):
+        return options[options.index(name) + 1] if name in options else default
+
+    def is_suited(options):
+        machines = {host for option, host in zip(options, options[1:]) if option == "--machine"}
+        # What runs on the plain shape also runs beside further applications, and behind TLS.
+        shapes = {settings.shape, "plain"} if settings.shape in ("site", "several") else {settings.shape}
+        return (machines == set(settings.machines) and value(options, "--shape", "plain") in shapes
+                and value(options, "--clusters", "1") == str(settings.clusters)
+                and value(options, "--family", "debian") == settings.family)
+
+    patterns = [pattern for shape in table.SHAPES if is_suited(shape.options.split()) for pattern in shape.tests]
+    return [name for name in table.matching(patterns, catalogue.defined())
+            if not (settings.shape == "site" and getattr(catalogue.function(name), "alike", False))]
 
 
 def run(lab, test):

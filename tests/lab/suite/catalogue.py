@@ -1,77 +1,46 @@
-"""Which lab tests there are, where each begins, and how long it took when it was last measured."""
+"""Finds the test functions in tests/lab/cases, and describes one run of a test."""
 from __future__ import annotations
 
 import dataclasses
 import importlib
 import pathlib
+import re
 import sys
-import types
-from typing import Callable, Optional, Sequence
+from typing import Callable
 
-CASES = pathlib.Path(__file__).resolve().parent.parent / "cases"
-MODULES = ["main_job", "half_made", "apply_faults", "owners", "routes", "checks", "advice", "scenarios", "rollouts",
-           "others_files", "dying", "sessions", "recover", "faults", "bad_input", "overwritten", "kills",
-           "kills_faults", "other_clusters", "packages", "schedules", "alerts", "pages", "people", "access", "clocks",
-           "power_cut", "fronts", "maintenance", "by_hand", "bad_nights", "configuration", "clients", "outages",
-           "check_port", "authority", "rendered", "prober", "watchdog", "smoke_tests", "real_applications",
-           "drivers", "chance"]
-MODULES_OF_SEVERAL_APPLICATIONS = ["several"]
-MODULES_OF_SEVERAL_CLUSTERS = ["two_clusters", "standby"]
-MODULES_OF_ENTERPRISE_LINUX = ["enterprise"]
-MODULES_OF_SHAPES = {"empty": ["first_cluster"], "spare": ["node_changes"]}
-MODULES_OF_MACHINES = ["machines", "two_machines", "keepalived"]
-# "SECONDS MODULE.NAME" a line, as a run writes it: what takes longest goes first.
-MEASURED = pathlib.Path(__file__).resolve().parent / "seconds.txt"
-# What nobody has measured goes before most others, since it may be long.
-UNKNOWN_SECONDS = 100.0
+CASES = pathlib.Path(__file__).absolute().parent.parent / "cases"
+REPOSITORY = CASES.parents[2]
+# A test without a result is assumed to take this long, so that it starts before most others.
+UNKNOWN_SECONDS = 150.0
 
 
 @dataclasses.dataclass(frozen=True)
 class Test:
     name: str  # MODULE.FUNCTION
-    bare: bool = False  # begins on a cluster without any resource, as a lab has it that was just made
+    bare: bool = False  # The test begins on a cluster without any resource, as a new lab has it.
     seconds: float = UNKNOWN_SECONDS
+    shape: str = "plain"  # This names a row of the table.
+    seed: int = 1  # Both tries of the test draw from this seed.
+    rank: int = 0  # Tests of a lower rank run first.
+
+    @property
+    def key(self) -> str:
+        return f"{self.shape}/{self.name}"
+
+
+def defined(folder: pathlib.Path = CASES) -> list[str]:
+    """Returns MODULE.FUNCTION for every test in the folder, without importing anything."""
+    return [f"{path.stem}.{name}" for path in sorted(folder.glob("*.py"))
+            for name in re.findall(r"(?m)^def (test_\w+)", path.read_text(encoding="utf-8"))]
 
 
 def function(name: str) -> Callable[..., None]:
     module, _, test = name.partition(".")
-    found: Callable[..., None] = getattr(_module(module), test)
-    return found
-
-
-def tests(clusters: int, full: bool = False, only: Optional[Sequence[str]] = None, shape: str = "plain",
-          family: str = "debian", machines: Sequence[str] = ()) -> list[Test]:
-    """In the order of their modules. `only`: texts, of which a test's name has to hold one. A lab with `machines` has
-    the tests that name these very hosts."""
-    modules = MODULES if clusters == 1 else MODULES_OF_SEVERAL_CLUSTERS
-    if shape == "several":
-        modules = MODULES_OF_SEVERAL_APPLICATIONS + modules
-    modules = MODULES_OF_SHAPES.get(shape, modules)
-    if family == "enterprise":
-        modules = MODULES_OF_ENTERPRISE_LINUX
-    if machines:
-        modules = MODULES_OF_MACHINES
-    measured = _measured()
-    found = []
-    for module in modules:
-        for test, value in vars(_module(module)).items():
-            name = f"{module}.{test}"
-            if (test.startswith("test_") and (full or not test.startswith("test_full_"))
-                    and not (shape == "site" and getattr(value, "alike", False))
-                    and set(getattr(value, "machines", ())) == set(machines)
-                    and any(text in name for text in only or [""])):
-                found.append(Test(name, getattr(value, "bare", False), measured.get(name, UNKNOWN_SECONDS)))
-    return found
-
-
-def _module(name: str) -> types.ModuleType:
     if str(CASES) not in sys.path:
         sys.path.insert(0, str(CASES))
-    return importlib.import_module(name)
+    found: Callable[..., None] = getattr(importlib.import_module(module), test)
+    return found
 
 
-def _measured() -> dict[str, float]:
-    if not MEASURED.exists():
-        return {}
-    pairs = [line.split() for line in MEASURED.read_text(encoding="utf-8").splitlines()]
-    return {name: float(seconds) for seconds, name in pairs}
+def test_of(name: str, shape: str = "plain") -> Test:
+    return Test(name, getattr(function(name), "bare", False), shape=shape)

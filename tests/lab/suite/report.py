@@ -1,57 +1,58 @@
-"""What a run of the lab tests tells: a line for each try, all of what a failed one said, and the sum at the end."""
+"""Prints each try of a test, stores each result in tests/results.tsv, and prints the totals at the end."""
 from __future__ import annotations
 
 import pathlib
 import threading
+from typing import Callable, Sequence
 
+from suite import results
 from suite.catalogue import Test
-from suite.work_queue import Queue, Verdict
+from suite.work_queue import Verdict
 from suite.worker import NoLab, Try
 
-MOST_OUTPUT = 12000  # characters; the whole is in the logs
+MOST_OUTPUT = 12000  # characters; the logs have all of it
 
 
 def _own_lines(output: str) -> list[str]:
-    """What the test itself printed, its figures, and why it failed."""
+    """Returns what the test itself printed: its figures, and why it failed."""
     return [line for line in output.splitlines(keepends=True) if not line.startswith(("  lab  ", "lab: "))]
 
 
 class Report:
-    """Prints for several threads."""
+    """Several threads may use the report."""
 
-    def __init__(self, queue: Queue) -> None:
-        self._queue = queue
+    def __init__(self, title: str, commit: str, store: Callable[[str, results.Result], None] = results.store) -> None:
+        self._title, self._commit, self._store = title, commit, store
         self._lock = threading.Lock()
         self._logs: dict[str, list[pathlib.Path]] = {}
+        self.verdicts: dict[str, Verdict] = {}
 
     def tried(self, lab: str, test: Test, verdict: Verdict, one: Try) -> None:
         with self._lock:
             if one.kept is not None:
-                self._logs.setdefault(test.name, []).append(one.kept)
-            if verdict is Verdict.PASSED:
-                told = [f"  lab  PASS  {test.name} ({one.seconds:.1f} s on {lab})\n", *_own_lines(one.output)]
-                print("".join(told), end="", flush=True)
-            elif verdict is Verdict.FLAKY:
-                print(f"FLAKY {test.name} (failed, then passed on a fresh lab in {one.seconds:.1f} s)", flush=True)
-            else:
-                what = "once more on a fresh lab" if verdict is Verdict.AGAIN else "for good"
-                said = "".join(_own_lines(one.output)).strip("\n")[-MOST_OUTPUT:]
-                print(f"  lab  FAIL  {test.name} ({one.seconds:.1f} s on {lab}), {what}\n{said}", flush=True)
+                self._logs.setdefault(test.key, []).append(one.kept)
+            word = "FAIL, trying again" if verdict is Verdict.AGAIN else verdict.value
+            seed = None if verdict is Verdict.PASSED else test.seed
+            output = "".join(_own_lines(one.output)).strip("\n")[-MOST_OUTPUT:]
+            print(f"  {word}  {test.key} ({one.seconds:.1f} s on {lab}{'' if seed is None else f', seed {seed}'})",
+                  *filter(None, [output]), sep="\n", flush=True)
+            if verdict is not Verdict.AGAIN:
+                self.verdicts[test.key] = verdict
+                self._store(test.key, results.Result(verdict.value, self._commit, results.now(), one.seconds, seed))
 
     def lost(self, lab: str, why: NoLab) -> None:
         with self._lock:
-            print(f"  lab  {lab} cannot be brought up, its tests are left to the others: {why}", flush=True)
+            print(f"  {lab} cannot be started: {why}", flush=True)
 
-    def finish(self) -> bool:
-        """Prints the sum; whether everything passed."""
-        ended = self._queue.ended
-        left = self._queue.left()
-        flaky = [one.test.name for one in ended if one.verdict is Verdict.FLAKY]
-        failed = [one.test.name for one in ended if one.verdict is Verdict.FAILED]
-        for words, names in (("FLAKY", flaky), ("  lab  failed:", failed)):
-            for name in names:
-                print(f"{words} {name}: {' '.join(str(folder) for folder in self._logs.get(name, []))}")
-        for test in left:
-            print(f"  lab  failed: {test.name}: there was no lab left to run it on")
-        print(f"lab: {len(ended) - len(failed)} passed, {len(failed) + len(left)} failed", flush=True)
-        return not failed and not left
+    def finish(self, not_run: Sequence[Test]) -> bool:
+        """Prints the totals, in which `not_run` counts as failed. Returns whether nothing failed."""
+        keys = {wanted: [key for key, verdict in self.verdicts.items() if verdict is wanted] for wanted in Verdict}
+        for verdict in (Verdict.FLAKY, Verdict.FAILED):
+            for key in keys[verdict]:
+                print(verdict.value, key, *self._logs.get(key, []))
+        for test in not_run:
+            print("NOT RUN", test.key)
+        failed = len(keys[Verdict.FAILED]) + len(not_run)
+        print(f"{self._title}: {len(keys[Verdict.PASSED])} passed, {failed} failed, {len(keys[Verdict.FLAKY])} flaky",
+              flush=True)
+        return failed == 0

@@ -1,9 +1,8 @@
 #!/usr/bin/env python3
-"""Runs the lab tests on labs of its own, side by side where there are processors for it, and takes them down:
-`suite/run.py [--labs N] [--full] [--only TEXT]… [--shape "OPTIONS OF lab up"]`.
+"""Runs lab tests on labs of its own, and stores each result in tests/results.tsv. Needs root and the packages of
+scripts/package. Without options, it runs the tests of a landing.
 
-A test that fails is run once more on a fresh lab; if it passes there, the run goes on, and the test is called flaky.
-Prints a line for each test, and at the end `lab: N passed, N failed`. Exit code 1 when one failed.
+A test that fails is run once more on a new lab, with the same seed. If it passes there, it counts as flaky.
 """
 from __future__ import annotations
 
@@ -12,76 +11,98 @@ import fcntl
 import os
 import pathlib
 import shutil
-import signal
 import sys
-import threading
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 sys.dont_write_bytecode = True
 
-from suite import catalogue  # noqa: E402
+from suite import catalogue, changes, guards, results, slices, table  # noqa: E402
+from suite.catalogue import Test  # noqa: E402
 from suite.labs import SuiteLab  # noqa: E402
-from suite.work_queue import Queue  # noqa: E402
 from suite.report import Report  # noqa: E402
-from suite.worker import work  # noqa: E402
+from suite.runner import Runner  # noqa: E402
 
 LOGS = pathlib.Path("/var/log/jettyfleet-lab")
+# A slice plans with this time for starting and removing the labs of a shape.
+START_SECONDS = 60.0
+
+
+def parse() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(description=__doc__)
+    how_many = parser.add_mutually_exclusive_group()
+    how_many.add_argument("--full", action="store_true", help="every test in the table")
+    how_many.add_argument("--slice", type=int, metavar="MINUTES", help="the tests that are most due, for this long")
+    how_many.add_argument("--site", action="store_true", help="the tests of a landing, on the shape 'site'")
+    parser.add_argument("--only", action="append", metavar="TEXT",
+                        help="the tests in the table whose SHAPE/MODULE.NAME contains this text; may be repeated")
+    parser.add_argument("--shape", default="", help="the tests of this row of the table, by its name or its options")
+    parser.add_argument("--name", default="tests", help="the labs are called NAME-1, NAME-2 …")
+    parser.add_argument("--labs", type=int, default=min(2, os.cpu_count() or 1), help="the most labs at once")
+    parser.add_argument("--bin", help="directory with the programs (what Bazel built)")
+    options = parser.parse_args()
+    if options.labs < 1 or (options.slice is not None and options.slice < 1):
+        parser.error("--labs and --slice need a number of at least 1")
+    return options
+
+
+def select(options: argparse.Namespace, rows: list[tuple[str, str]]) -> list[tuple[str, str]]:
+    if options.site:
+        rows = [("site", name) for shape, name in rows
+                if table.is_on_landing(shape, name) and not getattr(catalogue.function(name), "alike", False)]
+    elif not (options.full or options.slice or options.only or options.shape):
+        rows = [row for row in rows if table.is_on_landing(*row)]
+    return [(shape, name) for shape, name in rows
+            if options.shape in ("", shape, table.BY_NAME[shape].options)
+            and any(text in f"{shape}/{name}" for text in options.only or [""])]
+
+
+def most_due(tests: list[Test], known: dict[str, results.Result]) -> list[Test]:
+    """Every landing runs its own tests, so a slice takes those only if they have no passed result."""
+    slow = [test for test in tests if not table.is_on_landing(test.shape, test.name)
+            or test.key not in known or known[test.key].verdict != "PASS"]
+    return slices.by_priority(
+        slow, known, lambda test, commit: changes.has_changed(guards.guarded_by(test.name), commit), results.now())
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--name", default="tests", help="the labs are called NAME-1, NAME-2 …")
-    parser.add_argument("--labs", type=int, default=min(2, os.cpu_count() or 1),
-                        help="how many side by side (at most 2, and one for each processor)")
-    parser.add_argument("--only", action="append", help="tests whose MODULE.NAME holds this text; again: or this one")
-    parser.add_argument("--full", action="store_true", help="with the tests that take long (test_full_...)")
-    parser.add_argument("--shape", default="", help="options of `lab up`, in one word")
-    parser.add_argument("--bin", help="directory with the programs (what Bazel built)")
-    options = parser.parse_args()
+    options = parse()
+    if os.geteuid() != 0:
+        sys.exit("the lab tests need root for containers, mounts and network namespaces; run them with sudo")
+    rows = table.rows(catalogue.defined())
+    keys = {f"{shape}/{name}" for shape, name in rows}
+    selected = select(options, rows)
+    if not selected:
+        sys.exit(f"no test matches --only and --shape; the shapes are {', '.join(table.BY_NAME)}")
 
-    shape = options.shape.split()
-    clusters = int(shape[shape.index("--clusters") + 1]) if "--clusters" in shape else 1
-    tests = catalogue.tests(clusters, options.full, options.only,
-                            next((one for one in ("several", "site", "empty", "spare") if one in shape), "plain"),
-                            "enterprise" if "enterprise" in shape else "debian",
-                            [host for option, host in zip(shape, shape[1:]) if option == "--machine"])
-    if not tests:
-        parser.error(f"no test's name holds any of {options.only}")
-    logs = LOGS / options.name
     LOGS.mkdir(parents=True, exist_ok=True)
-    alone = open(LOGS / f"{options.name}.lock", "w", encoding="utf-8")
+    lock = open(LOGS / f"{options.name}.lock", "w", encoding="utf-8")
     try:
-        fcntl.flock(alone, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except BlockingIOError:
-        parser.error(f"lab tests with --name {options.name} are under way already: wait, or give another name")
+        sys.exit(f"lab tests with --name {options.name} are already running; wait, or give another name")
+    logs = LOGS / options.name
     shutil.rmtree(logs, ignore_errors=True)
-    logs.mkdir(parents=True)
-    queue = Queue(tests)
-    report = Report(queue)
-    install = ["--bin", options.bin] if options.bin else []
-    labs = [SuiteLab(f"{options.name}-{number}", shape, install, logs)
-            for number in range(1, min(options.labs, len(tests)) + 1)]
-    # As at Ctrl-C: the labs are taken down.
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
-    try:
-        workers = [threading.Thread(target=work, args=(lab, queue, report), daemon=True) for lab in labs]
-        for worker in workers:
-            worker.start()
-        for worker in workers:
-            worker.join()
-    except KeyboardInterrupt:
-        print("  lab  interrupted: taking the labs down", flush=True)
-    finally:
-        downs = [threading.Thread(target=lab.end) for lab in labs]
-        for down in downs:
-            down.start()
-        for down in downs:
-            down.join()
-    passed = report.finish()
-    seconds = "".join(f"{one.seconds:.1f} {one.test.name}\n" for one in queue.ended)
-    (logs / "seconds.txt").write_text(seconds, encoding="utf-8")
+    logs.mkdir()
+
+    def make_lab(shape: str, number: int) -> SuiteLab:
+        return SuiteLab(f"{options.name}-{number}", table.BY_NAME[shape].options.split(),
+                        ["--bin", options.bin] if options.bin else [], logs)
+
+    def store_if_in_table(key: str, result: results.Result) -> None:
+        if key in keys:
+            results.store(key, result)
+
+    results.remove(lambda key: not key.startswith("host/") and key not in keys)
+    known = results.read()
+    tests = [slices.with_history(catalogue.test_of(name, shape), known) for shape, name in selected]
+    runner = Runner(Report("lab", changes.tested_commit(), store_if_in_table), make_lab,
+                    {shape.name: min(shape.labs, options.labs) for shape in table.SHAPES}, START_SECONDS)
+    passed = runner.run_slice(most_due(tests, known), options.slice * 60) if options.slice else runner.run_all(tests)
     return 0 if passed else 1
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    try:
+        sys.exit(main())
+    except results.BadResults as error:
+        sys.exit(str(error))

@@ -3,4 +3,4 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # By name: a module that is not found has to fail.
-exec python3 -m unittest suite.worker_test suite.harm_test
+exec python3 -m unittest suite.{harm,results,runner,slices,summary,table,worker}_test

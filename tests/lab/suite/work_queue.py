@@ -5,7 +5,7 @@ import collections
 import dataclasses
 import enum
 import threading
-from typing import Iterable, Optional
+from typing import Callable, Iterable, Optional
 
 from suite.catalogue import Test
 
@@ -31,7 +31,10 @@ class Ended:
 class Queue:
     """For several threads."""
 
-    def __init__(self, tests: Iterable[Test]) -> None:
+    def __init__(self, tests: Iterable[Test], is_time_up: Callable[[], bool] = lambda: False) -> None:
+        """Once the time is up, the queue counts as empty. It always hands out its first test."""
+        self._is_time_up = is_time_up
+        self._has_started = False
         self._lock = threading.Lock()
         self._waiting = list(tests)
         self._tries: collections.Counter[str] = collections.Counter()
@@ -39,12 +42,13 @@ class Queue:
         self.ended: list[Ended] = []
 
     def take(self, bare: bool) -> Optional[Test]:
-        """The next for a lab, the longest first; None: nothing is left. `bare`: the lab is as those tests want it that
-        begin without any resource, so that one of them comes first."""
+        """Returns the longest test of the lowest rank, or None if none is left. If the lab is `bare`, it prefers a test
+        that begins without any resource."""
         with self._lock:
-            if not self._waiting:
+            if self._is_empty():
                 return None
-            test = max(self._waiting, key=lambda test: (bare and test.bare, test.seconds))
+            self._has_started = True
+            test = max(self._waiting, key=lambda test: (-test.rank, bare and test.bare, test.seconds))
             self._waiting.remove(test)
             return test
 
@@ -64,7 +68,11 @@ class Queue:
             return verdict
 
     def is_empty(self) -> bool:
-        return not self.left()
+        with self._lock:
+            return self._is_empty()
+
+    def _is_empty(self) -> bool:
+        return not self._waiting or (self._has_started and self._is_time_up())
 
     def left(self) -> list[Test]:
         with self._lock:

@@ -21,6 +21,10 @@ class NoLab(Exception):
     """The lab cannot be brought up. Says why."""
 
 
+class Stopped(Exception):
+    """The run was interrupted, so the test that was running has no result."""
+
+
 class TestLab(Protocol):
     name: str
     bare: bool
@@ -52,6 +56,8 @@ def work(lab: TestLab, queue: Queue, listener: Listener) -> None:
             usable = _settle(lab, queue, listener, test) is not Verdict.FAILED
     except NoLab as why:
         listener.lost(lab.name, why)
+    except Stopped:
+        pass
 
 
 def _settle(lab: TestLab, queue: Queue, listener: Listener, test: Test) -> Verdict:

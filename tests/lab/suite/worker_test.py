@@ -55,6 +55,16 @@ class WorkerTest(unittest.TestCase):
             Test("bare-too", bare=True, seconds=1))
         self.assertEqual(lab.seen, ["(anew)", "bare", "long", "short", "bare-too"])
 
+    def test_a_lower_rank_goes_before_a_longer_test(self) -> None:
+        lab = FakeLab()
+        run(lab, Test("long", bare=True, seconds=9, rank=1), Test("failed", seconds=1, rank=0))
+        self.assertEqual(lab.seen, ["(anew)", "failed", "long"])
+
+    def test_only_the_first_test_starts_when_the_time_is_up(self) -> None:
+        lab = FakeLab()
+        work(lab, Queue([Test("a", seconds=2), Test("b", seconds=1)], lambda: True), Silent())
+        self.assertEqual(lab.seen, ["(anew)", "a"])
+
     def test_what_fails_once_is_flaky_and_the_run_goes_on(self) -> None:
         lab = FakeLab({"a": [False, True]})
         verdicts, _, _ = run(lab, Test("a", seconds=2), Test("b", seconds=1))

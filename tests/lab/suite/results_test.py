@@ -1,0 +1,50 @@
+import datetime
+import pathlib
+import tempfile
+import threading
+import unittest
+
+from suite import results
+from suite.results import Result
+
+NOON = datetime.datetime(2027, 1, 4, 12, 0)
+PASSED = Result("PASS", "3baea0cb", NOON, 12)
+FAILED = Result("FAIL", "3baea0cb.dirty", NOON + datetime.timedelta(hours=1), 40, seed=17)
+
+
+class ResultsTest(unittest.TestCase):
+    def setUp(self):
+        self.path = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / "results.tsv"
+
+    def test_only_the_latest_result_of_a_test_is_kept(self):
+        self.assertEqual(results.read(self.path), {})
+        for key, result in (("plain/b", PASSED), ("plain/a", PASSED), ("plain/b", FAILED)):
+            results.store(key, result, self.path)
+        self.assertEqual(list(results.read(self.path).items()), [("plain/a", PASSED), ("plain/b", FAILED)])
+        results.remove(lambda key: key == "plain/a", self.path)
+        self.assertEqual(results.read(self.path), {"plain/b": FAILED})
+        self.assertEqual(list(self.path.parent.iterdir()), [self.path])
+
+    def test_writers_at_the_same_time_lose_no_result(self):
+        writers = [threading.Thread(target=results.store, args=(f"plain/{number}", PASSED, self.path))
+                   for number in range(30)]
+        for writer in writers:
+            writer.start()
+        for writer in writers:
+            writer.join()
+        self.assertEqual(len(results.read(self.path)), 30)
+
+    def test_of_two_merged_lines_the_later_one_counts(self):
+        results.store("plain/a", PASSED, self.path)
+        earlier = self.path.read_text()
+        results.store("plain/a", FAILED, self.path)
+        self.path.write_text((self.path.read_text() + earlier).replace("\n", "\r\n"))
+        self.assertEqual(results.read(self.path), {"plain/a": FAILED})
+
+    def test_a_damaged_line_is_named_and_the_file_stays(self):
+        for line in ("<<<<<<< HEAD", "plain/a\tPASS\tabc\tyesterday\t3\t-", "plain/a\tOK\tabc\t2027-01-04T12:00\t3\t-"):
+            text = f"{results.HEADER}\n{line}\n"
+            self.path.write_text(text)
+            with self.assertRaisesRegex(results.BadResults, "results.tsv:2:"):
+                results.store("plain/b", PASSED, self.path)
+            self.assertEqual(self.path.read_text(), text)

@@ -1,0 +1,75 @@
+"""The table of lab shapes, and of the tests that run on each. Every test in tests/lab/cases must be in a row."""
+from __future__ import annotations
+
+import dataclasses
+import fnmatch
+from typing import Iterable, Sequence
+
+
+@dataclasses.dataclass(frozen=True)
+class Shape:
+    name: str
+    options: str  # These are passed to `lab up`.
+    tests: Sequence[str]  # Each is a shell pattern for MODULE.FUNCTION.
+    labs: int = 2  # So many labs of this shape fit on two cores.
+
+
+APPLY = "main_job.test_apply_*"
+EVICT = "main_job.test_full_evict_*"
+ROLLOUTS = ["rollouts.test_every_node_serves_*", "rollouts.test_a_war_that_does_not_deploy_*"]
+PLAIN_MODULES = """
+    access advice alerts apply_faults authority bad_input bad_nights by_hand chance check_port checks clients clocks
+    configuration defaults drivers dying faults fronts half_made kills kills_faults main_job maintenance other_clusters
+    others_files outages overwritten owners packages pages people power_cut prober real_applications recover rendered
+    rollouts routes scenarios schedules sessions smoke_tests watchdog""".split()
+
+SHAPES = [
+    Shape("plain", "", [f"{module}.*" for module in PLAIN_MODULES]),
+    Shape("site", "--shape site", [APPLY, EVICT, "checks.test_a_healthy_cluster_*", *ROLLOUTS]),
+    Shape("several", "--shape several", ["several.*", APPLY, EVICT, *ROLLOUTS]),
+    Shape("two-balancers", "--load-balancers 2", [EVICT, "routes.test_what_somebody_did_to_one_*"], labs=1),
+    Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, *ROLLOUTS]),
+    Shape("redis", "--sessions redis", ["sessions.*"], labs=1),
+    Shape("session-files", "--sessions file", [APPLY], labs=1),
+    Shape("two-clusters", "--nodes 2 --clusters 2 --sessions jdbc", ["two_clusters.*", "standby.*"], labs=1),
+    Shape("five-nodes", "--nodes 5", ["dying.*"]),
+    Shape("debian-13", "--debian trixie",
+          ["main_job.*", "scenarios.test_full_every_scenario_on_one_node", *ROLLOUTS,
+           "rollouts.test_full_a_node_that_was_off_*"]),
+    Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
+    Shape("enterprise", "--family enterprise", ["enterprise.*"]),
+    # No other test can use the lab after the one test of each of the next three rows.
+    Shape("empty", "--shape empty", ["first_cluster.*"]),
+    Shape("two-empty", "--shape empty --nodes 2", ["first_cluster.*"]),
+    Shape("upgrade", "--shape spare", ["node_changes.test_full_debian_12_*"]),
+    Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
+    Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
+    Shape("selinux", "--machine node-03 --selinux", ["machines.*_gets_a_release"], labs=1),
+    Shape("two-machines", "--nodes 2 --clusters 2 --machine node-03 --machine node-04", ["two_machines.*"], labs=1),
+    Shape("balancer-machine", "--nodes 2 --machine lb-01", ["keepalived.*"], labs=1),
+    Shape("coordinator-machine", "--nodes 2 --machine ops-01", ["machines.test_a_drill_goes_on_*"], labs=1),
+]
+BY_NAME = {shape.name: shape for shape in SHAPES}
+
+
+def matching(patterns: Sequence[str], names: Iterable[str]) -> list[str]:
+    return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
+
+
+def rows(names: Sequence[str]) -> list[tuple[str, str]]:
+    """Returns the shape and the name of each run that the table asks for. `names` are the tests that exist."""
+    return [(shape.name, name) for shape in SHAPES for name in matching(shape.tests, names)]
+
+
+def is_on_landing(shape: str, name: str) -> bool:
+    """Returns whether `./run-tests --all` runs the test. All others run in slices."""
+    return shape == "plain" and ".test_full_" not in name
+
+
+def problems(names: Sequence[str]) -> list[str]:
+    """Returns a line for each test that no row runs, and for each pattern that matches no test."""
+    listed = {name for _, name in rows(names)}
+    return [*(f"{name} is in no row of tests/lab/suite/table.py; add it to one"
+              for name in names if name not in listed),
+            *(f"{pattern} in the row {shape.name} of tests/lab/suite/table.py matches no test; correct or remove it"
+              for shape in SHAPES for pattern in shape.tests if not matching([pattern], names))]

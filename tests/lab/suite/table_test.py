@@ -1,0 +1,29 @@
+import unittest
+
+from suite import catalogue, guards, table
+
+
+class TableTest(unittest.TestCase):
+    def setUp(self):
+        self.names = catalogue.defined()
+
+    def test_every_lab_test_is_in_a_row(self):
+        self.assertGreater(len(self.names), 200)
+        self.assertEqual(table.problems(self.names), [])
+
+    def test_a_test_in_no_row_is_named(self):
+        for name in ("new_module.test_one", "machines.test_one"):
+            [problem] = table.problems([*self.names, name])
+            self.assertIn(name, problem)
+
+    def test_a_pattern_without_a_test_is_named(self):
+        [problem] = table.problems([name for name in self.names if not name.startswith("keepalived.")])
+        self.assertIn("keepalived.*", problem)
+
+    def test_every_module_guards_some_code(self):
+        self.assertEqual({name.partition(".")[0] for name in self.names}, set(guards.GUARDS))
+
+    def test_a_landing_runs_a_drill_and_a_rollout_with_the_defaults(self):
+        landing = [name for shape, name in table.rows(self.names) if table.is_on_landing(shape, name)]
+        self.assertIn("defaults.test_a_drill_passes_on_every_node", landing)
+        self.assertIn("defaults.test_a_good_release_reaches_every_node", landing)
