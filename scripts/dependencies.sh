@@ -5,6 +5,7 @@
 #   lint        scripts/lint, lintian, rpmlint  machine     the lab's virtual machines
 #   page        the browser test                repository  folders that apt and dnf can read
 #   rpm         packages for Enterprise Linux   sign        signatures for these
+#   dnf         the tests of os-update with dnf
 #   downloads   fetching the real applications of the lab tests
 
 # debian12_packages GROUP...: those that must be Debian 12's. Other hosts have them in the build root.
@@ -17,6 +18,7 @@ debian12_packages() {
       lint) printf '%s\n' lintian rpmlint clang-format clang-tidy shellcheck flake8 mypy node-typescript git python3 ;;
       page) printf '%s\n' chromium chromium-driver python3 ;;
       rpm) echo rpm ;;
+      dnf) printf '%s\n' dnf rpm createrepo-c ;;
     esac
   done
 }

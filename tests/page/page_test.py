@@ -3,6 +3,7 @@
 at the end, `N passed, N failed`."""
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -114,6 +115,8 @@ def test_all_tabs_say_when_the_coordinator_is_gone_and_go_on(coordinator):
 
 
 def main():
+    # At the deadline of ./run-tests, the browser and the coordinator are ended as after Ctrl-C.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
     tests = [(name, test) for name, test in globals().items() if name.startswith("test_")]
     failed = 0
     for name, test in tests:
