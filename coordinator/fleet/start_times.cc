@@ -14,6 +14,10 @@ namespace {
 // A start that takes longer has waited for something else, such as a database that was away.
 constexpr absl::Duration kLongestStart = absl::Minutes(15);
 
+std::string StartKey(const ClusterView& view, const std::string& resource, const HostView& host) {
+  return absl::StrCat(view.cluster, "/", resource, "/", host.host);
+}
+
 }  // namespace
 
 void StartTimes::Begin(Times known, Keeper keeper) {
@@ -23,13 +27,20 @@ void StartTimes::Begin(Times known, Keeper keeper) {
 
 void StartTimes::Take(const ClusterView& view, const HostView& host,
                       const google::protobuf::RepeatedPtrField<v1::HttpFact>& answers, bool is_first) {
+  for (const v1::ResourceDescription& resource : view.description.resources()) {
+    const std::string key = StartKey(view, resource.name(), host);
+    if (is_first) settled_.erase(key);
+    const v1::UnitFact* const unit = UnitOf(host, resource);
+    if (unit != nullptr && !unit->active_state().empty()) settled_.try_emplace(key, FromProto(unit->started_at()));
+  }
   for (const v1::HttpFact& answer : answers) {
     const v1::ResourceDescription* const resource = FindResource(view, answer.resource());
     const v1::UnitFact* const unit = resource == nullptr ? nullptr : UnitOf(host, *resource);
     if (answer.healthy() != v1::ANSWER_YES || unit == nullptr || !unit->has_started_at()) continue;
-    const std::string key = absl::StrCat(view.cluster, "/", answer.resource(), "/", host.host);
+    const std::string key = StartKey(view, answer.resource(), host);
     const absl::Time started = FromProto(unit->started_at());
-    if (std::exchange(answered_[key], started) == started || is_first) continue;
+    const auto settled = settled_.find(key);
+    if (settled == settled_.end() || std::exchange(settled->second, started) == started) continue;
     const absl::Duration took = FromProto(answer.observed_at()) - started;
     if (took <= absl::ZeroDuration() || took > kLongestStart) continue;
     took_[key] = took;

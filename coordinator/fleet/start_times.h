@@ -22,7 +22,9 @@ class StartTimes {
   // `known`: by an earlier life of the coordinator. `keeper` is told of each new one.
   void Begin(Times known, Keeper keeper);
 
-  // Takes what `host` has just answered itself. `is_first`: with its first report, so nobody saw the start.
+  // Call this with each report of `host`; `answers` are the health checks in it. `is_first` marks the first report of a
+  // connection. A start only counts if the unit was seen before it, because otherwise the application may have been
+  // serving for a long time before the answer that arrives here first.
   void Take(const ClusterView& view, const HostView& host,
             const google::protobuf::RepeatedPtrField<v1::HttpFact>& answers, bool is_first);
 
@@ -32,7 +34,8 @@ class StartTimes {
  private:
   Times took_;
   Keeper keeper_;
-  std::map<std::string, absl::Time> answered_;  // by the same key: the start whose instance has answered since
+  // This has the same keys. The start at this time has been measured, or cannot be measured.
+  std::map<std::string, absl::Time> settled_;
 };
 
 }  // namespace jettyfleet

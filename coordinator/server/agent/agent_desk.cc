@@ -375,10 +375,10 @@ void AgentDesk::ReportDifferences(const HostKey& key, const v1::HostChange& chan
 
 void AgentDesk::NoteStarts(const HostKey& key, const google::protobuf::RepeatedPtrField<v1::HttpFact>& answers,
                            bool is_first) {
-  if (key.is_load_balancer() || answers.empty()) return;
+  if (key.is_load_balancer()) return;
   const ClusterView& cluster = *registry_.Find(key.cluster);
   starts_.Take(cluster, cluster.nodes.at(key.host), answers, is_first);
-  registry_.SetStartTimes(key.cluster, starts_.Longest(key.cluster));
+  if (!answers.empty()) registry_.SetStartTimes(key.cluster, starts_.Longest(key.cluster));
 }
 
 void AgentDesk::RecallStarts(StartTimes::Times known, StartTimes::Keeper keeper) {

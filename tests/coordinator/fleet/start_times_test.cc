@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <utility>
+
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -18,10 +20,16 @@ class StartTimesTest : public testing::Test {
     jetty->set_unit("jetty9");
     host_.host = "node-01";
     host_.report.add_units()->set_unit("jetty9.service");
-    Start(kNoon);
+    host_.report.mutable_units(0)->set_active_state("inactive");
     starts_.Begin({}, [this](const std::string& key, absl::Duration took) { kept_[key] = took; });
+    Connect();
+    Start(kNoon);
   }
-  void Start(absl::Time at) { *host_.report.mutable_units(0)->mutable_started_at() = ToProto(at); }
+  void Connect() { starts_.Take(view_, host_, {}, /*is_first=*/true); }
+  void Start(absl::Time at) {
+    host_.report.mutable_units(0)->set_active_state("active");
+    *host_.report.mutable_units(0)->mutable_started_at() = ToProto(at);
+  }
   void Answer(v1::Answer healthy, absl::Time at, bool is_first = false) {
     google::protobuf::RepeatedPtrField<v1::HttpFact> answers;
     answers.Add()->set_resource("jetty");
@@ -57,6 +65,33 @@ TEST_F(StartTimesTest, WhatNobodySawOrWaitedForSomethingElse) {
   Answer(v1::ANSWER_YES, kNoon + absl::Seconds(80));
   Start(kNoon + absl::Hours(1));
   Answer(v1::ANSWER_YES, kNoon + absl::Hours(3));
+  EXPECT_EQ(Longest(), absl::ZeroDuration());
+}
+
+TEST_F(StartTimesTest, UptimeIsNoStartTimeWhenTheFirstReportHasNoGoodAnswer) {
+  Connect();
+  Answer(v1::ANSWER_NO, kNoon + absl::Seconds(300));
+  Answer(v1::ANSWER_YES, kNoon + absl::Seconds(307));
+  EXPECT_EQ(Longest(), absl::ZeroDuration());
+  Start(kNoon + absl::Seconds(400));
+  Answer(v1::ANSWER_YES, kNoon + absl::Seconds(406));
+  EXPECT_EQ(Longest(), absl::Seconds(6));
+}
+
+TEST_F(StartTimesTest, UptimeIsNoStartTimeWhenTheUnitIsReportedLate) {
+  host_.report.mutable_units(0)->set_error("systemd does not answer");
+  Connect();
+  host_.report.mutable_units(0)->clear_error();
+  Answer(v1::ANSWER_YES, kNoon + absl::Seconds(307));
+  EXPECT_EQ(Longest(), absl::ZeroDuration());
+}
+
+TEST_F(StartTimesTest, UptimeIsNoStartTimeWhenARunningApplicationIsDescribed) {
+  const v1::ClusterDescription description = std::exchange(view_.description, {});
+  starts_ = {};
+  Connect();
+  view_.description = description;
+  Answer(v1::ANSWER_YES, kNoon + absl::Seconds(307));
   EXPECT_EQ(Longest(), absl::ZeroDuration());
 }
 
