@@ -5,6 +5,7 @@ Run it as the owner of the checkout, after `scripts/build //...`."""
 from __future__ import annotations
 
 import argparse
+import collections
 import dataclasses
 import os
 import pathlib
@@ -19,7 +20,7 @@ sys.dont_write_bytecode = True
 
 import new_files  # noqa: E402
 from suite import changes, results, slices  # noqa: E402
-from suite.catalogue import REPOSITORY, Test  # noqa: E402
+from suite.catalogue import REPOSITORY, UNKNOWN_SECONDS, Test  # noqa: E402
 from suite.processes import Processes  # noqa: E402
 from suite.report import Report  # noqa: E402
 from suite.runner import Runner  # noqa: E402
@@ -28,12 +29,14 @@ from suite.worker import Try  # noqa: E402
 SHAPE = "host"
 NEW_SEEDS = "simulation.new_seeds"
 LIMIT_SECONDS = 5400.0
+TIDY_SECONDS_PER_FILE = 6.0
 
 
 @dataclasses.dataclass(frozen=True)
 class Check:
     argv: Sequence[str]  # The test's seed replaces "{seed}".
     guards: Sequence[str]
+    seconds: float = UNKNOWN_SECONDS  # A slice plans with this estimate until the check has a result.
 
 
 def checks() -> dict[str, Check]:
@@ -46,8 +49,8 @@ def checks() -> dict[str, Check]:
         "includes": Check(["scripts/bazel", "build", "--config=alone", "--noshow_progress", "//common/description/...",
                            "//coordinator/plan/..."], ["common/description", "coordinator/plan"]),
         **{f"clang-tidy:{folder}": Check(["scripts/in-debian12", "scripts/lint", "--tidy", folder],
-                                         [folder, ".clang-tidy"])
-           for folder in sorted({os.path.dirname(name) for name in sources})},
+                                         [folder, ".clang-tidy"], files * TIDY_SECONDS_PER_FILE)
+           for folder, files in sorted(collections.Counter(map(os.path.dirname, sources)).items())},
     }
 
 
@@ -89,7 +92,7 @@ def main() -> int:
     if new_files.compared_with()[0] == new_files.FIRST:
         results.remove(lambda key: key.startswith(f"{SHAPE}/") and key.partition("/")[2] not in every)
     known = results.read()
-    tests = [slices.with_history(Test(name, shape=SHAPE), known) for name in names]
+    tests = [slices.with_history(Test(name, seconds=every[name].seconds, shape=SHAPE), known) for name in names]
     runner = Runner(Report(SHAPE, changes.tested_commit()), lambda shape, number: Host(every), {SHAPE: 1}, 0)
     if options.slice is None:
         return 0 if runner.run_all(tests) else 1
