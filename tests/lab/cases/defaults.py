@@ -2,6 +2,7 @@
 configuration that `route render haproxy` prints."""
 import time
 
+from beginning import on_nodes_alike
 from follow import Visitors
 from harness import check
 from labkit import wars
@@ -13,6 +14,7 @@ from rollouts import PASSED, nobody_felt_it, push, same_everywhere
 LAB_SPECIFIC = ("option httpchk", "http-check ", "default-server ", "server ")
 
 
+@on_nodes_alike
 def test_a_drill_passes_on_every_node(lab):
     dc = lab.dc()
     with rendered_haproxy(lab), Visitors(lab) as visitors:
@@ -22,6 +24,7 @@ def test_a_drill_passes_on_every_node(lab):
     passed_on_every_node(lab, dc)
 
 
+@on_nodes_alike
 def test_a_good_release_reaches_every_node(lab):
     before = same_everywhere(lab)
     version = f"2.{time.time_ns() // 1_000_000}"
