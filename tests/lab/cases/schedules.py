@@ -22,7 +22,7 @@ http.server.ThreadingHTTPServer(("127.0.0.1", 8099), Handler).serve_forever()
 RECIPIENTS = "[records]\nprogram = webhook\nrecipient = http://127.0.0.1:8099/\n"
 SCHEDULE = """
 schedules:
-  - {{name: soon, opens: "{opens}", lasts: 10m, scenarios: [unit-freeze], nodes: random, quiet: 0s, spread: 0s}}
+  - {{name: {name}, opens: "{opens}", lasts: 10m, scenarios: [unit-freeze], nodes: random, quiet: 0s, spread: 0s}}
 """
 PROMETHEUS = """
 global: {{scrape_interval: 2s, evaluation_interval: 2s}}
@@ -40,26 +40,29 @@ curl -sSf --cacert ca.pem --cert cert.pem --key key.pem https://ops-01:7412/metr
 
 
 def _schedule_soon(lab):
-    """In half a minute, so that it can be applied before."""
+    """In half a minute, so that it can be applied before. Returns its name, which no earlier test has used."""
     opens = datetime.datetime.now(datetime.timezone.utc) + datetime.timedelta(seconds=30)
-    schedule = SCHEDULE.format(opens=opens.strftime("%Y-%m-%d %H:%M:%S UTC"))
+    name = f"soon-{opens:%H%M%S}"
+    schedule = SCHEDULE.format(name=name, opens=opens.strftime("%Y-%m-%d %H:%M:%S UTC"))
     lab.write("ops-01", "/root/scheduled.yaml", lab.must("ops-01", "cat", "/root/cluster.yaml") + schedule)
     applied = lab.jettyfleet("apply", "-f", "/root/scheduled.yaml", "--why", "lab test")
     check(applied.code == 0, str(applied))
+    return name
 
 
-def _its_drill(lab):
+def _its_drill(lab, schedule):
     def look():
-        openings = lab.json("schedule", "history").get("openings", [])
-        return openings and openings[0]["opening"]["operationIds"] and openings[0]["opening"]["operationIds"][0]
+        return next(iter(_opening(lab, schedule).get("operationIds", [])), None)
     try:
         return lab.wait_until("the schedule to open and to drill", look, 120)
     except Failure as failure:
         raise Failure(f"{failure}: {lab.json('schedule', 'list')} {lab.json('schedule', 'history')}") from None
 
 
-def _opening(lab):
-    return lab.json("schedule", "history")["openings"][0]["opening"]
+def _opening(lab, schedule):
+    """Returns an empty dictionary until the schedule has opened."""
+    openings = [one["opening"] for one in lab.json("schedule", "history").get("openings", [])]
+    return next((opening for opening in openings if opening["schedule"] == schedule), {})
 
 
 def _unscheduled(lab):
@@ -72,15 +75,15 @@ def _unscheduled(lab):
 def test_a_schedule_drills_by_itself_and_tells(lab):
     lab.write("ops-01", "/etc/jettyfleet/notify.conf", RECIPIENTS)
     lab.harms(harm.HANG)
-    _schedule_soon(lab)
+    schedule = _schedule_soon(lab)
     try:
-        drill = _its_drill(lab)
+        drill = _its_drill(lab, schedule)
         lab.wait_for_step(drill, "LEAVE")
         lab.kill_coordinator()
         report = lab.wait_for_end(drill)
         check(report["state"] == "OPERATION_STATE_PASSED", str(report))
         check(any("was restarted" in remark for remark in report["remarks"]), str(report))
-        lab.wait_until("its window to be over", lambda: _opening(lab)["result"] == "RESULT_PASSED", 20)
+        lab.wait_until("its window to be over", lambda: _opening(lab, schedule)["result"] == "RESULT_PASSED", 20)
         # Nobody was there to take the notices.
         lab.write("ops-01", "/run/receiver.py", RECEIVER)
         lab.must("ops-01", "systemd-run", "--unit=receiver", "--collect", "python3", "/run/receiver.py")
@@ -184,14 +187,14 @@ def test_full_prometheus_scrapes_and_the_shipped_alert_fires(lab):
 
 
 def test_full_a_dead_coordinator_misses_the_window_and_says_so(lab):
-    _schedule_soon(lab)
+    schedule = _schedule_soon(lab)
     try:
         lab.must("ops-01", "systemctl", "stop", "jettyfleet-coordinator")
         # A drill could begin until 3 min 35 s before the window's end.
         time.sleep(30 + 390)
         lab.must("ops-01", "systemctl", "start", "jettyfleet-coordinator")
-        lab.wait_until("the window to be missed", lambda: lab.json("schedule", "history").get("openings"), 60)
-        opening = _opening(lab)
+        lab.wait_until("the window to be missed", lambda: _opening(lab, schedule), 60)
+        opening = _opening(lab, schedule)
         check(opening["result"] == "RESULT_MISSED" and "coordinator was not running" in opening["reason"], str(opening))
         check("missed its window" in lab.jettyfleet("events").out, "no event tells of it")
     finally:
