@@ -7,7 +7,7 @@ import time
 
 import package_archive
 from beginning import on_machines
-from check_port import PORT, LENIENT, daemons_killed, described_ports, unsteered_haproxy
+from check_port import PORT, QUICK, daemons_killed, described_ports, unsteered_haproxy
 from follow import Follower, Visitors
 from harness import LAB_COMMAND, check
 from labkit import image, layer, layout, wars
@@ -91,12 +91,12 @@ def _without_keep_alive(lab):
     try:
         for node in lab.nodes:
             lab.write(node, file, "jetty.httpConfig.persistentConnectionsEnabled=false\n")
-        _passes(lab, "rollout", "start", "--restart", *LENIENT)
+        _passes(lab, "rollout", "start", "--restart", *QUICK)
         yield
     finally:
         for node in lab.nodes:
             lab.must(node, "rm", "-f", file)
-    _passes(lab, "rollout", "start", "--restart", *LENIENT)
+    _passes(lab, "rollout", "start", "--restart", *QUICK)
 
 
 def _nodes_with_clients(lab):
@@ -118,8 +118,8 @@ def test_full_no_request_fails_in_a_drill_a_rollout_and_a_patch_night(lab):
         # The restarts use the check ports too, because the emulated machine is often too slow to arm a lease in time.
         with _site(lab), _without_keep_alive(lab), IpvsClients(lab) as clients:
             for argv in (["drill", "start", "--scenario", "evict", "--node", lab.other_than_dc()],
-                         ["rollout", "start", "--archive", archive, *LENIENT],
-                         ["rollout", "start", "--task", "os-update", *LENIENT]):
+                         ["rollout", "start", "--archive", archive, *QUICK],
+                         ["rollout", "start", "--task", "os-update", *QUICK]):
                 _passes(lab, *argv)
                 print(f"    clients of IPVS after {argv[0]} {argv[2]}: {clients.felt()}", flush=True)
                 clients.check_that_nobody_felt_it()

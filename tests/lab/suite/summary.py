@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Prints a summary of tests/results.tsv. Fails if a test is in no row of the table, or if a slow test has failed and
-tests/known-failures.txt does not say why."""
+"""Prints a summary of tests/results.tsv. Fails if a lab test cannot be imported or is in no row of the table, or if a
+slow test has failed and tests/known-failures.txt does not say why."""
 from __future__ import annotations
 
 import collections
@@ -59,6 +59,9 @@ def main() -> int:
     from suite import host_checks
 
     names = catalogue.defined()
+    # A slow test that cannot even be imported must fail now, and not when its turn comes.
+    for name in names:
+        catalogue.function(name)
     rows = table.rows(names)
     keys = [*(f"{shape}/{name}" for shape, name in rows),
             *(f"{host_checks.SHAPE}/{name}" for name in host_checks.checks())]
