@@ -72,4 +72,6 @@ def _side_by_side(threads: Sequence[threading.Thread]) -> None:
     for thread in threads:
         thread.start()
     for thread in threads:
-        thread.join()
+        # A wait without a limit would miss a signal that arrives just before it, or in another thread.
+        while thread.is_alive():
+            thread.join(0.2)
