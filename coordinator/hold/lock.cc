@@ -74,7 +74,14 @@ const HostView* AwaitDc(absl::Duration timeout, Reach* reach, LockVerdict* verdi
   return nullptr;
 }
 
-// The outcome of the last attempt is unknown: what stands in the CIB decides.
+// An agent runs one action at a time, and refuses one whose start deadline has passed by its turn. That happens behind
+// a slow command of the previous coordinator process. A refusal because of a wrong clock comes before the deadline.
+bool WasRefusedAfterWaiting(const IssuedAction& attempt) {
+  return attempt.Answered(Result::OUTCOME_REFUSED) && !attempt.result.has_lock() &&
+         attempt.ended_at > FromProto(attempt.action.not_after());
+}
+
+// The last attempt has not shown who holds the lock, so the CIB decides.
 LockVerdict LookForLock(const IssuedAction& last, int attempts, absl::Duration timeout, const LockOptions& options,
                         Reach* reach) {
   LockVerdict verdict;
@@ -102,7 +109,7 @@ LockVerdict LookForLock(const IssuedAction& last, int attempts, absl::Duration t
   if (attempts >= kForwardAttempts) {
     return Verdict(v1::StopRequested::CAUSE_ACTION_FAILED,
                    absl::StrCat("the agent on ", last.host, " did not answer ", attempts,
-                                " attempts to take the lock; see its log: journalctl -u jettyfleet-agent"));
+                                " attempts to take the lock in time; see its log: journalctl -u jettyfleet-agent"));
   }
   AskForLock(*dc, /*renews=*/lock != nullptr, options, reach);
   return std::nullopt;
@@ -237,7 +244,9 @@ LockVerdict TakeLock(absl::Duration timeout, Reach* reach, const LockOptions& op
   }
   if (!last->ended) return std::nullopt;  // its answer, or its deadline, wakes the operation
   const bool is_of_before = ran_out && last->issued_at < reach->book.resumed_at;
-  if (last->unanswered || is_of_before) return LookForLock(*last, attempts, timeout, options, reach);
+  if (last->unanswered || is_of_before || WasRefusedAfterWaiting(*last)) {
+    return LookForLock(*last, attempts, timeout, options, reach);
+  }
   if (AwaitRemoval(*last, timeout, options, reach)) return std::nullopt;
   const std::string who = last->result.has_lock() ? HeldBy(last->result.lock()) : last->result.message();
   return Verdict(

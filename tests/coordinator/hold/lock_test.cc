@@ -2,9 +2,11 @@
 
 #include <gtest/gtest.h>
 
+#include <cstddef>
 #include <optional>
 #include <ostream>
 #include <string>
+#include <vector>
 
 #include "common/proto_time.h"
 #include "tests/coordinator/rolling/healthy_view.h"
@@ -77,6 +79,49 @@ TEST(TakeLockTest, AnUnreadableCibIsNotWaitedForWithoutLimit) {
       }
     }
   }
+}
+
+// Each attempt had five seconds to begin, and was refused after `waited`.
+ActBook BookWithRefusals(int attempts, absl::Duration waited) {
+  IssuedAction refused = BookWithLock().actions[0];
+  *refused.action.mutable_not_after() = ToProto(Noon() + kActWindow);
+  refused.ended_at = Noon() + waited;
+  refused.result.set_outcome(v1::ActionResult::OUTCOME_REFUSED);
+  return {.id = kOperation, .actions = std::vector<IssuedAction>(static_cast<std::size_t>(attempts), refused)};
+}
+
+struct Attempt {
+  LockVerdict verdict;
+  std::vector<SendAction> actions;
+};
+
+Attempt TakeFreeLock(const ActBook& book) {
+  const absl::Time now = book.actions.back().ended_at;
+  ClusterView view = HealthyView(now);
+  view.nodes.at("node-02").report.mutable_cib()->clear_ours();
+  Reach reach(book, view, now);
+  const LockVerdict verdict = TakeLock(absl::Seconds(30), &reach);
+  return {verdict, reach.Take().actions};
+}
+
+TEST(TakeLockTest, AsksAgainIfTheAgentWasBusyUntilTheStartDeadline) {
+  const Attempt attempt = TakeFreeLock(BookWithRefusals(1, absl::Seconds(6)));
+  EXPECT_FALSE(attempt.verdict.has_value());
+  ASSERT_EQ(attempt.actions.size(), 1u);
+  EXPECT_TRUE(attempt.actions[0].action.has_acquire_lock());
+}
+
+TEST(TakeLockTest, GivesUpOnAnAgentThatIsAlwaysBusy) {
+  const Attempt attempt = TakeFreeLock(BookWithRefusals(kForwardAttempts, absl::Seconds(6)));
+  EXPECT_TRUE(attempt.verdict.has_value());
+  EXPECT_TRUE(attempt.actions.empty());
+}
+
+TEST(TakeLockTest, AcceptsARefusalThatComesAtOnce) {
+  const Attempt attempt = TakeFreeLock(BookWithRefusals(1, absl::Milliseconds(50)));
+  ASSERT_TRUE(attempt.verdict.has_value());
+  EXPECT_EQ(attempt.verdict->cause(), v1::StopRequested::CAUSE_GATE);
+  EXPECT_TRUE(attempt.actions.empty());
 }
 
 }  // namespace
