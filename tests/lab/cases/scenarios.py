@@ -25,7 +25,8 @@ def _every_scenario(lab, nodes, *options):
     series = lab.jettyfleet("drill", "start", "--scenario", "all", "--allow-fencing", "--why", "lab test", *BRIEF,
                             *options, timeout=2400)
     check(series.code == 0, str(series))
-    check("not run" not in series.out, str(series))
+    not_run = [line.split()[0] for line in series.out.splitlines() if line.split()[1:3] == ["not", "run"]]
+    check(not_run == ([] if lab.settings.sessions == "jdbc" else ["store-outage"]), str(series))
     _leaves_nothing(lab)
     return series
 

@@ -16,6 +16,7 @@ class Shape:
 
 APPLY = "main_job.test_apply_*"
 EVICT = "main_job.test_full_evict_*"
+EVERY_SCENARIO = "scenarios.test_full_every_scenario_on_one_node"
 ROLLOUTS = ["rollouts.test_every_node_serves_*", "rollouts.test_a_war_that_does_not_deploy_*"]
 PLAIN_MODULES = """
     access advice alerts apply_faults authority bad_input bad_nights by_hand chance check_port checks clients clocks
@@ -28,14 +29,13 @@ SHAPES = [
     Shape("site", "--shape site", [APPLY, EVICT, "checks.test_a_healthy_cluster_*", *ROLLOUTS]),
     Shape("several", "--shape several", ["several.*", APPLY, EVICT, *ROLLOUTS]),
     Shape("two-balancers", "--load-balancers 2", [EVICT, "routes.test_what_somebody_did_to_one_*"], labs=1),
-    Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, *ROLLOUTS]),
+    Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, EVERY_SCENARIO, *ROLLOUTS]),
     Shape("redis", "--sessions redis", ["sessions.*"], labs=1),
     Shape("session-files", "--sessions file", [APPLY], labs=1),
     Shape("two-clusters", "--nodes 2 --clusters 2 --sessions jdbc", ["two_clusters.*", "standby.*"], labs=1),
     Shape("five-nodes", "--nodes 5", ["dying.*"]),
     Shape("debian-13", "--debian trixie",
-          ["main_job.*", "scenarios.test_full_every_scenario_on_one_node", *ROLLOUTS,
-           "rollouts.test_full_a_node_that_was_off_*"]),
+          ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
     Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
     # No other test can use the lab after the one test of each of the next three rows.
