@@ -200,9 +200,10 @@ std::optional<v1::DrillSpec> Scheduler::StepOne(const v1::ScheduleDescription& s
     if (now > latest) {
       const bool began = opening->passed_scenarios() > 0;
       if (hindrances_.count(name) == 0 && awake_since_ <= latest && !hindrance.empty()) hindrances_[name] = hindrance;
+      const bool is_too_short = latest < FromProto(opening->opens_at());
       End(opening, began ? v1::ScheduleOpening::RESULT_CUT_SHORT : v1::ScheduleOpening::RESULT_MISSED,
           absl::StrCat(began ? absl::StrCat("no time was left for ", FindScenario(spec.scenario())->name, ": ") : "",
-                       WhyMissed(name, latest)));
+                       is_too_short ? "the window is too short for a drill" : WhyMissed(name, latest)));
       continue;
     }
     const bool waits = opening->by().empty() && opening->passed_scenarios() == 0 &&

@@ -419,6 +419,15 @@ TEST_F(SchedulerTest, ADrillLeavesRoomForAKnownSlowStart) {
   EXPECT_EQ(FromProto(drill->lease()), absl::Seconds(390));
 }
 
+TEST_F(SchedulerTest, AWindowThatIsTooShortIsNotBlamedOnARecentStart) {
+  *description_.mutable_schedules(0)->mutable_lasts() = ToProto(absl::Minutes(10));
+  scheduler_->Describe(description_, now_);
+  around_.times.applications["jetty"].stop = absl::Minutes(10);
+  EXPECT_EQ(StepAt(opening_ - absl::Seconds(10)), std::nullopt);
+  EXPECT_EQ(StepAt(opening_), std::nullopt);
+  EXPECT_THAT(Missed(), HasSubstr("too short"));
+}
+
 TEST_F(SchedulerTest, AWindowThatTheSiteHasOutgrownIsNamedBeforehand) {
   *description_.mutable_schedules(0)->mutable_lasts() = ToProto(absl::Minutes(10));
   scheduler_->Describe(description_, now_);
