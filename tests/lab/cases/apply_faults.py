@@ -3,6 +3,7 @@ import contextlib
 import json
 import threading
 
+from bad_input import replaced_tool
 from beginning import on_a_bare_cluster
 from half_made import YAML
 from harness import check
@@ -64,7 +65,10 @@ def test_full_the_coordinator_is_killed_after_the_gate(lab):
 
 @on_a_bare_cluster
 def test_full_the_coordinator_is_killed_while_it_creates(lab):
-    _killed_at(lab, "create jetty as systemd:jetty9: ...")
+    """The old process's pcs command is still running when the new process asks for the lock."""
+    slow_pcs = '#!/bin/sh\ncase "$*" in *"resource create"*) sleep 15;; esac\nexec /run/real-pcs "$@"\n'
+    with replaced_tool(lab, "pcs", slow_pcs):
+        _killed_at(lab, "create jetty as systemd:jetty9: ...")
 
 
 @on_a_bare_cluster

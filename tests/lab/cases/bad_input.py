@@ -19,7 +19,7 @@ def test_an_unknown_node(lab):
 
 
 @contextlib.contextmanager
-def _broken(lab, tool, text):
+def replaced_tool(lab, tool, text):
     """Puts a program before the real one, which is then /run/real-TOOL, on every node."""
     for node in lab.nodes:
         lab.write(node, f"/run/broken-{tool}", text)
@@ -36,7 +36,7 @@ def _drill_with_cibadmin(lab, instead, code_says):
     """`instead` is what it does where it is to keep an instance off a node; all else works."""
     text = ("#!/bin/sh\ncase \"$*\" in *'--create --scope constraints'*) " + instead + ";; esac\n"
             "exec /run/real-cibadmin \"$@\"\n")
-    with _broken(lab, "cibadmin", text):
+    with replaced_tool(lab, "cibadmin", text):
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--lease", "40s", *BRIEF, timeout=400)
         check(drill.code == 1, f"the drill should have failed: {drill}")
         report = lab.json("drill", "report")
@@ -59,7 +59,7 @@ def test_a_pcs_that_fails(lab):
     changed = "/root/other-interval.yaml"
     lab.write("ops-01", changed, lab.must("ops-01", "cat", YAML).replace("monitor_interval: 10s", "monitor_interval: 20s"))
     try:
-        with _broken(lab, "pcs", "#!/bin/sh\necho 'Error: unable to get cib' >&2\nexit 1\n"):
+        with replaced_tool(lab, "pcs", "#!/bin/sh\necho 'Error: unable to get cib' >&2\nexit 1\n"):
             applied = lab.jettyfleet("apply", "-f", changed, "--why", "lab test")
             check(applied.code == 1 and "unable to get cib" in applied.out + applied.err, str(applied))
     finally:
