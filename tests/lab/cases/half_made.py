@@ -39,15 +39,15 @@ def _mends(lab, *steps, running_go_on=True):
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     primitive, clone = clone_of(lab)
-    with lab.outage():
-        pcs(lab, "resource", "unclone", clone)
-        idle(lab)
-        pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
-        idle(lab)
-        plan = lab.jettyfleet("plan", "-f", YAML)
-        check(plan.code == 0, f"the name of the clone is nobody's business: {plan}")
-        pcs(lab, "resource", "unclone", "jetty-everywhere")
-        _mends(lab, "clone ")
+    lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
+    pcs(lab, "resource", "unclone", clone)
+    idle(lab)
+    pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
+    idle(lab)
+    plan = lab.jettyfleet("plan", "-f", YAML)
+    check(plan.code == 0, f"the name of the clone is nobody's business: {plan}")
+    pcs(lab, "resource", "unclone", "jetty-everywhere")
+    _mends(lab, "clone ")
 
 
 def test_several_leftovers_are_mended_by_one_apply(lab):
@@ -65,9 +65,9 @@ def test_several_leftovers_are_mended_by_one_apply(lab):
 
 def test_full_a_disabled_resource(lab):
     _, clone = clone_of(lab)
-    with lab.outage():
-        pcs(lab, "resource", "disable", clone)
-        _mends(lab, "remove target-role")
+    lab.harms(harm.errors(30))
+    pcs(lab, "resource", "disable", clone)
+    _mends(lab, "remove target-role")
 
 
 def test_an_unmanaged_resource(lab):

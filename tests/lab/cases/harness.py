@@ -4,9 +4,7 @@ A test is a function `test_...(lab)` in a module of this folder. It may break wh
 cluster must be whole again, and the runner checks that it is.
 """
 import concurrent.futures
-import contextlib
 import json
-import math
 import pathlib
 import subprocess
 import sys
@@ -77,15 +75,6 @@ class Lab:
     def harms(self, most):
         """The test is about to do what clients feel. The runner fails it if they feel more than it has named so."""
         self.harm += most
-
-    @contextlib.contextmanager
-    def outage(self):
-        """The block stops every instance and starts them again. Requests may fail until the cluster is healthy. That
-        time is measured, because it depends on how fast this machine starts three JVMs."""
-        began = time.monotonic()
-        yield
-        self.assert_whole()
-        self.harms(harm.errors(math.ceil(time.monotonic() - began)))
 
     # ---- the lab itself ------------------------------------------------------------------------------------------
     def namespace(self, host):
