@@ -73,7 +73,7 @@ Otherwise the remedy says `no command is offered` and gives one of these reasons
 | `would not help` | The finding has another cause, for example a setting on a group or in the resource defaults. |
 | `cannot be predicted while` | Pacemaker never stops an unmanaged resource, so the simulation would not show the disruption. First end maintenance mode, or make the resource managed again. |
 | `could not be tried` | See the error in the message. The agent on the DC must not be older than the coordinator. |
-| `was not tried` | Further simulations are skipped once they have taken 15 seconds in total, or while an operation is waiting for the check. Fix the other findings, and check again. |
+| `was not tried` | Further simulations are skipped once they have taken 45 seconds in total, or while an operation is waiting for the check. Fix the other findings, and check again. |
 | `while operation` | Wait until the operation has ended. |
 
 Each finding's commands are simulated separately, against the current state of the cluster, so run the check again after

@@ -31,6 +31,17 @@ struct Outcome {
   v1::CheckReport report;
 };
 
+// The system's clock, in which a test can skip time.
+class SkippingClock : public Clock {
+ public:
+  absl::Time WallNow() const override { return SystemClock().WallNow() + absl::Seconds(skipped_.load()); }
+  absl::Duration MonotonicNow() const override { return SystemClock().MonotonicNow() + absl::Seconds(skipped_.load()); }
+  void Skip(int seconds) { skipped_ += seconds; }
+
+ private:
+  std::atomic<int> skipped_ = 0;
+};
+
 // A desk on a core thread of its own, two nodes whose agents answer at once unless they are held back, and a load
 // balancer.
 class CheckDeskTest : public testing::Test {
@@ -38,7 +49,7 @@ class CheckDeskTest : public testing::Test {
   CheckDeskTest()
       : core_(SystemClock()),
         registry_("uuid", 5, ""),
-        desk_({core_, registry_, SystemClock()}, agents_,
+        desk_({core_, registry_, clock_}, agents_,
               {.traffic = [this](const std::vector<ReachQuestion>& questions,
                                  const std::atomic<bool>&) { return Traffic(questions); },
                .judge = [this](const CheckInput& input) { return Judge(input); },
@@ -99,6 +110,7 @@ class CheckDeskTest : public testing::Test {
     v1::ActionResult result;
     result.set_action_id(action.id());
     result.set_outcome(v1::ActionResult::OUTCOME_DONE);
+    if (action.has_predict_actions()) clock_.Skip(seconds_per_trial_);
     if (action.has_inspect()) {
       v1::ResourceInspection* const resource = result.mutable_inspection()->add_resources();
       resource->set_resource("jetty");
@@ -189,6 +201,7 @@ class CheckDeskTest : public testing::Test {
     }
   }
 
+  SkippingClock clock_;
   CoreLoop core_;
   Registry registry_;
   FakeAgents agents_;
@@ -196,6 +209,7 @@ class CheckDeskTest : public testing::Test {
   std::thread thread_;
   // On the core thread.
   int trials_wanted_ = 0;
+  int seconds_per_trial_ = 0;
   bool hold_inspections_ = false;
   bool rehash_ = false;
   std::vector<v1::Action> held_;
@@ -322,6 +336,25 @@ TEST_F(CheckDeskTest, TheDcTriesRemediesUntilNoFindingWaitsForOne) {
     EXPECT_THAT(sent_, testing::IsSupersetOf({"node-01 remedy-0", "node-01 remedy-1"}));
     EXPECT_EQ(judged_, 3);
   });
+}
+
+TEST_F(CheckDeskTest, ABusyDcStillTriesTheRemediesOfSeveralFindings) {
+  OnCore([this] {
+    trials_wanted_ = 8;
+    seconds_per_trial_ = 4;
+  });
+  EXPECT_TRUE(Ask()->status.get().ok());
+  OnCore([this] { EXPECT_THAT(sent_, testing::Contains("node-01 remedy-7")); });
+}
+
+TEST_F(CheckDeskTest, TrialsThatTimeOutEndLongBeforeTheClientGivesUp) {
+  OnCore([this] {
+    trials_wanted_ = 8;
+    seconds_per_trial_ = 30;
+  });
+  const std::unique_ptr<Asked> asked = Ask();
+  EXPECT_TRUE(asked->status.get().ok());
+  EXPECT_LT(FromProto(asked->report.took()), absl::Seconds(90));
 }
 
 }  // namespace
