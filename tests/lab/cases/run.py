@@ -75,6 +75,14 @@ def suited_to(settings):
             if not (settings.shape == "site" and getattr(catalogue.function(name), "alike", False))]
 
 
+def with_causes(failure):
+    """Returns the failure's text. If it happened during the cleanup after another one, that one comes first."""
+    earlier = failure.__context__
+    if not isinstance(earlier, harness.Failure) or failure.__suppress_context__ or str(earlier) in str(failure):
+        return str(failure)
+    return f"{with_causes(earlier)}\nand afterwards: {failure}"
+
+
 def run(lab, test):
     """Whether the test passed and left the cluster whole."""
     began = time.monotonic()
@@ -87,7 +95,7 @@ def run(lab, test):
         else:
             with_clients(lab, test)
     except harness.Failure as failure:
-        print(f"  lab  FAIL  {test.name} ({time.monotonic() - began:.1f} s)\n{failure}", flush=True)
+        print(f"  lab  FAIL  {test.name} ({time.monotonic() - began:.1f} s)\n{with_causes(failure)}", flush=True)
         return False
     except Exception:  # a defect of the test itself
         print(f"  lab  FAIL  {test.name} ({time.monotonic() - began:.1f} s)\n{traceback.format_exc()}", flush=True)
