@@ -38,14 +38,16 @@ def _mends(lab, *steps, running_go_on=True):
 
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
-    primitive, clone = clone_of(lab)
-    lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
-    pcs(lab, "resource", "unclone", clone)
+    _, clone = clone_of(lab)
+    # pcs can rename a clone only by removing it, which stops every instance. One change of the CIB stops none.
+    resources = lab.must("node-01", "cibadmin", "--query", "--scope", "resources")
+    lab.must("node-01", "cibadmin", "--replace", "--scope", "resources", "--xml-text",
+             resources.replace(f'id="{clone}', 'id="jetty-everywhere'))
     idle(lab)
-    pcs(lab, "resource", "clone", primitive, "jetty-everywhere", "meta", "clone-max=3", "clone-node-max=1")
-    idle(lab)
+    check(clone_of(lab)[1] == "jetty-everywhere", f"the clone was not renamed: {clone_of(lab)}")
     plan = lab.jettyfleet("plan", "-f", YAML)
     check(plan.code == 0, f"the name of the clone is nobody's business: {plan}")
+    lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
     pcs(lab, "resource", "unclone", "jetty-everywhere")
     _mends(lab, "clone ")
 
