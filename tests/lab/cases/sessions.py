@@ -8,6 +8,10 @@ NO_AFFINITY = ("/^    cookie /d", "s/ cookie node-[0-9]*//")
 IN_REDIS = "store: application"
 
 
+def _every_node_has_every_session(description):
+    return "cache_null: true" in description or IN_REDIS in description
+
+
 def test_sessions_without_affinity_are_told_of(lab):
     described = lab.must("ops-01", "cat", "/root/cluster.yaml")
     node = lab.other_than_dc()
@@ -19,7 +23,7 @@ def test_sessions_without_affinity_are_told_of(lab):
     lost, regressed = int(felt.get("sessionsLost", 0)), int(felt.get("sessionsRegressed", 0))
     if "store: memory" in described:
         check(lost > 0 and drill.code != 0, f"sessions in memory were not told lost: {drill}")
-    elif "cache_null: true" in described or IN_REDIS in described:
+    elif _every_node_has_every_session(described):
         check(lost == 0 and regressed == 0 and drill.code == 0, f"lost {lost}, went back {regressed}: {drill}")
     else:
         check(regressed > 0 and drill.code != 0, f"the cache's old sessions were not told of: {drill}")
@@ -38,4 +42,5 @@ def test_the_applications_own_store_is_judged_by_measuring_alone(lab):
                      if one["id"].startswith("sessions.") and one["passed"] != "ANSWER_YES"}
     finally:
         lab.must("ops-01", "jettyfleet", "apply", "-f", YAML, "--why", "lab test")
-    check(list(wrong) == ([] if IN_REDIS in described else ["sessions.affinity"]), f"check says {wrong}")
+    expected = [] if _every_node_has_every_session(described) else ["sessions.affinity"]
+    check(list(wrong) == expected, f"check says {wrong}")
