@@ -9,7 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/string_view.h"
+#include "agent/act/task.h"
 #include "agent/act/tools.h"
+#include "agent/process.h"
 
 namespace jettyfleet {
 
@@ -36,6 +38,10 @@ inline std::vector<std::string> Simulate(const CibCopy& copy) {
   return {"crm_simulate",  "--simulate",    "--output-as=xml", "--xml-file",
           copy.now.path(), "--save-output", copy.next.path()};
 }
+
+// Runs Simulate after an event, which is given as options of crm_simulate, such as --node-fail and a node. With an empty
+// `event` it simulates the copy as it is. `copy` must outlive the task.
+Task<CommandResult> SimulateAfter(Tools& tools, CibCopy& copy, std::vector<std::string> event);
 
 inline std::string ReadText(const std::string& path) {
   std::ostringstream text;

@@ -38,20 +38,17 @@ CibChange Judge(const v1::Action& action, const absl::StatusOr<CibDocument>& doc
 
 using Look = v1::PredictTransition;
 
-std::vector<std::string> SimulateCause(const Look& look, const CibCopy& copy, const std::string& interval) {
-  std::vector<std::string> argv = Simulate(copy);
+std::vector<std::string> EventOfCause(const Look& look, const std::string& interval) {
   if (look.cause() == Look::CAUSE_MONITOR_FAILS) {
-    argv.insert(argv.end(),
-                {"--op-inject", absl::StrCat(look.resource(), "_monitor_", interval, "@", look.node(), "=7")});
+    return {"--op-inject", absl::StrCat(look.resource(), "_monitor_", interval, "@", look.node(), "=7")};
   }
-  if (look.cause() == Look::CAUSE_NODE_LOST) argv.insert(argv.end(), {"--node-fail", look.node()});
-  return argv;
+  if (look.cause() == Look::CAUSE_NODE_LOST) return {"--node-fail", look.node()};
+  return {};
 }
 
-std::vector<std::string> SimulateReturn(const Look& look, const CibCopy& copy) {
-  std::vector<std::string> argv = Simulate(copy);
-  if (look.cause() == Look::CAUSE_NODE_LOST) argv.insert(argv.end(), {"--node-up", look.node()});
-  return argv;
+std::vector<std::string> EventOfReturn(const Look& look) {
+  if (look.cause() == Look::CAUSE_NODE_LOST) return {"--node-up", look.node()};
+  return {};
 }
 
 v1::Prediction PredictionFrom(const CommandResult& simulated) {
@@ -155,7 +152,7 @@ Task<v1::ActionResult> PredictOn(Tools& tools, std::string scratch, Look look, s
   CibCopy copy(scratch);
   const absl::Status written = copy.Write(*tried);
   if (!written.ok()) co_return Failed(written);
-  const CommandResult simulated = co_await tools.Run(SimulateCause(look, copy, interval));
+  const CommandResult simulated = co_await SimulateAfter(tools, copy, EventOfCause(look, interval));
   v1::ActionResult result = DoneWith(PredictionFrom(simulated));
   if (!look.and_return() || result.predictions(0).predicted() != v1::ANSWER_YES) co_return result;
   v1::Prediction* const on_return = result.add_predictions();
@@ -165,7 +162,7 @@ Task<v1::ActionResult> PredictOn(Tools& tools, std::string scratch, Look look, s
     *on_return = Unknown(kept.message());
     co_return result;
   }
-  const CommandResult returned = co_await tools.Run(SimulateReturn(look, copy));
+  const CommandResult returned = co_await SimulateAfter(tools, copy, EventOfReturn(look));
   *on_return = PredictionFrom(returned);
   co_return result;
 }

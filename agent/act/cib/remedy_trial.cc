@@ -34,9 +34,9 @@ std::vector<std::string> StatusOfCopy(const CibCopy& copy) {
 // change only the status section, which pcs cannot do in a file, so their effect is put there in other ways.
 Task<absl::Status> TryCommand(Tools& tools, const v1::RemedyStep& step, const std::vector<std::string>& command,
                               CibCopy& copy, v1::RemedyTrial& trial) {
-  std::vector<std::string> simulate = Simulate(copy);
+  std::vector<std::string> event;
   if (step.kind() == v1::RemedyStep::KIND_START_NODE) {
-    simulate.push_back(absl::StrCat("--node-up=", step.target()));
+    event.push_back(absl::StrCat("--node-up=", step.target()));
   } else if (step.kind() == v1::RemedyStep::KIND_CLEAN_UP_RESOURCE) {
     const absl::StatusOr<std::string> cleaned = CibAfterCleanup(step.target(), ReadText(copy.now.path()));
     const absl::Status written = cleaned.ok() ? copy.now.Write(*cleaned) : cleaned.status();
@@ -45,7 +45,7 @@ Task<absl::Status> TryCommand(Tools& tools, const v1::RemedyStep& step, const st
     const CommandResult changed = co_await tools.Run(OnCopy(command, copy));
     if (!changed.Worked()) co_return ToolFailure("pcs", changed);
   }
-  const CommandResult simulated = co_await tools.Run(simulate);
+  const CommandResult simulated = co_await SimulateAfter(tools, copy, event);
   if (!simulated.Worked()) co_return ToolFailure("crm_simulate", simulated);
   const v1::Prediction prediction = ReadSimulation(simulated.out);
   if (prediction.predicted() != v1::ANSWER_YES) co_return absl::InternalError(prediction.error());

@@ -207,6 +207,15 @@ class PredictTransitionTest : public ActorFixture {
     });
     cluster_.Next("crm_simulate", FakeCluster::Exit(0, ClusterFixture(fixture)));
   }
+  // The next crm_simulate saves the CIB with a mark, and prints what Pacemaker 3.0.0 prints whenever it injects an event.
+  void Injects() {
+    cluster_.BeforeNext("crm_simulate", [this] {
+      const std::vector<std::string> words = absl::StrSplit(cluster_.calls.back(), ' ');
+      std::ofstream(words[5]) << std::ifstream(words[3]).rdbuf() << kInjected;
+    });
+    cluster_.Next("crm_simulate", FakeCluster::Exit(0, ClusterFixture("trixie/crm_simulate-injected.xml")));
+  }
+  static constexpr char kInjected[] = "<!-- injected -->";
   bool AnyCopyLeft() const {
     for (const auto& file : std::filesystem::directory_iterator(options_.state_dir)) {
       if (file.path().string().find("look-") != std::string::npos) return true;
@@ -247,6 +256,7 @@ TEST_F(PredictTransitionTest, TheReturnFollowsFromWhatTheCauseLedTo) {
 TEST_F(PredictTransitionTest, ALostNodeComesUpAgain) {
   Look look = About(Look::CAUSE_NODE_LOST, "");
   look.set_and_return(true);
+  Injects();
   Simulates("crm_simulate-node-lost.xml");
   cluster_.Next("crm_simulate", FakeCluster::Exit(1, "", "crm_simulate: no such node\n"));
   const v1::ActionResult result = Ask(look);
@@ -257,15 +267,18 @@ TEST_F(PredictTransitionTest, ALostNodeComesUpAgain) {
 }
 
 TEST_F(PredictTransitionTest, AFailedMonitorIsRecoveredFrom) {
+  Injects();
   Simulates("crm_simulate-monitor-fails.xml");
   const v1::ActionResult result = Ask(About(Look::CAUSE_MONITOR_FAILS, "jetty"));
   EXPECT_THAT(cluster_.calls, Contains(HasSubstr("--op-inject jetty_monitor_30000@node-02=7")));
+  EXPECT_THAT(tried_, HasSubstr(kInjected));
   ASSERT_EQ(result.predictions(0).operations_size(), 2);
   EXPECT_EQ(result.predictions(0).operations(1).task(), "start");
   EXPECT_EQ(result.predictions(0).operations(1).node(), "node-02");
 }
 
 TEST_F(PredictTransitionTest, ALostNodeIsFenced) {
+  Injects();
   Simulates("crm_simulate-node-lost.xml");
   const v1::ActionResult result = Ask(About(Look::CAUSE_NODE_LOST, ""));
   EXPECT_THAT(cluster_.calls, Contains(HasSubstr("--node-fail node-02")));

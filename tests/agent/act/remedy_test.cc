@@ -34,6 +34,15 @@ class RemedyTest : public ActorFixture {
     cluster_.Next("crm_simulate", FakeCluster::Exit(0, ClusterFixture("crm_simulate-clone-max-2.xml")));
   }
 
+  // The next crm_simulate is asked to inject an event, and saves the CIB unchanged.
+  void InjectOnce() {
+    cluster_.BeforeNext("crm_simulate", [this] {
+      const std::vector<std::string> words = absl::StrSplit(cluster_.calls.back(), ' ');
+      std::filesystem::copy_file(words[3], words[5], std::filesystem::copy_options::overwrite_existing);
+    });
+    cluster_.Next("crm_simulate", FakeCluster::Exit(0, ClusterFixture("trixie/crm_simulate-injected.xml")));
+  }
+
   bool HasRunPcsOnTheCluster() const {
     for (const std::string& call : cluster_.calls) {
       if (absl::StartsWith(call, "pcs ") && !absl::StartsWith(call, "pcs -f ")) return true;
@@ -57,6 +66,7 @@ TEST_F(RemedyTest, ReportsTheCommandAndWhatComesOfIt) {
 TEST_F(RemedyTest, NeverStartsANodeOrCleansUp) {
   for (const auto& [kind, target] :
        {std::pair{RemedyStep::KIND_START_NODE, "node-02"}, {RemedyStep::KIND_CLEAN_UP_RESOURCE, "jetty"}}) {
+    if (kind == RemedyStep::KIND_START_NODE) InjectOnce();
     SimulateOnce();
     EXPECT_EQ(Execute(Try(kind, target)).trial().commands_size(), 1);
   }
