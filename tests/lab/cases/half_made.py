@@ -40,9 +40,9 @@ def _mends(lab, *steps, running_go_on=True):
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     _, clone = clone_of(lab)
     # pcs can rename a clone only by removing it, which stops every instance. One change of the CIB stops none.
-    resources = lab.must("node-01", "cibadmin", "--query", "--scope", "resources")
-    lab.must("node-01", "cibadmin", "--replace", "--scope", "resources", "--xml-text",
-             resources.replace(f'id="{clone}', 'id="jetty-everywhere'))
+    configuration = lab.must("node-01", "cibadmin", "--query", "--scope", "configuration")
+    lab.must("node-01", "cibadmin", "--replace", "--scope", "configuration", "--xml-text",
+             configuration.replace(f'"{clone}', '"jetty-everywhere'))
     idle(lab)
     check(clone_of(lab)[1] == "jetty-everywhere", f"the clone was not renamed: {clone_of(lab)}")
     plan = lab.jettyfleet("plan", "-f", YAML)
