@@ -97,6 +97,7 @@ def _newer_packages(lab: Lab) -> Iterator[None]:
         script.write_text(INSTALL_FILES.format(files=files, lists=lists), encoding="utf-8")
         script.chmod(0o755)
         lists.mkdir()
+        bundled: list[str] = []
         run("rpm", "--install", "--root", str(files), "--dbpath", "/database", "--nodeps", "--noscripts",
             *map(str, built))
         run("rm", "-r", str(files / "database"))
@@ -105,7 +106,8 @@ def _newer_packages(lab: Lab) -> Iterator[None]:
                         r"%{NAME}\n[%{FILEFLAGS:fflags}|%{FILEMODES:perms}|%{FILENAMES}\n]", str(package))
             own, *lines = asked.stdout.splitlines()
             (lists / f"{own}.files").write_text("".join(map(_listed, lines)), encoding="utf-8")
-        run("rpmbuild", "-bb", "--quiet", "--define", f"_topdir {work}/top", "--define", f"_rpmdir {made}",
+            bundled += ["--define", _bundled_macro(own, package)]
+        run("rpmbuild", "-bb", "--quiet", "--define", f"_topdir {work}/top", "--define", f"_rpmdir {made}", *bundled,
             "--define", f"jettyfleet_version {NEWER}", "--define", f"jettyfleet_checkout {work}/checkout",
             str(REPOSITORY / "deploy/rpm/jettyfleet.spec"))
         run("createrepo_c", "--quiet", str(made))
@@ -120,6 +122,13 @@ def _newer_packages(lab: Lab) -> Iterator[None]:
         finally:
             for host in hosts:
                 lab.run(host, "sh", "-c", "rm -rf /srv/updates* /etc/yum.repos.d/updates.repo; dnf clean all")
+
+
+def _bundled_macro(name: str, package: pathlib.Path) -> str:
+    """Returns the definition that makes the spec list the same bundled libraries as in this package."""
+    provides = run("rpm", "--query", "--package", "--provides", str(package)).stdout.splitlines()
+    libraries = ", ".join(line for line in provides if line.startswith("bundled("))
+    return f"jettyfleet_bundled_{name.partition('-')[2] or 'client'} {libraries}"
 
 
 def _packed(folder: pathlib.Path) -> bytes:
