@@ -206,6 +206,8 @@ def test_full_removed_unless_something_is_in_force(lab: Lab) -> None:
     check(lab.wait_for_end(drill)["state"] == "OPERATION_STATE_PASSED", "the drill did not pass")
     jettys = {node: lab.must(node, "systemctl", "show", "-P", "InvocationID", "jetty") for node in lab.nodes}
     try:
+        # The agent's package stays while the rule of an earlier test's rollout is there.
+        lab.must(lab.nodes[0], "jettyfleet-agent", "leave", "--release-rules")
         for host in [*lab.load_balancers, *lab.nodes, "ops-01"]:
             lab.must(host, "rpm", "--erase", *_ours(host))
             left = lab.run(host, "sh", "-c", LEFT).out.splitlines()
