@@ -39,8 +39,8 @@ inline std::vector<std::string> Simulate(const CibCopy& copy) {
           copy.now.path(), "--save-output", copy.next.path()};
 }
 
-// Runs Simulate after an event, which is given as options of crm_simulate, such as --node-fail and a node. With an empty
-// `event` it simulates the copy as it is. `copy` must outlive the task.
+// Runs Simulate after an event, which is given as options of crm_simulate, such as --node-fail and a node. With an
+// empty `event` it simulates the copy as it is. `copy` must outlive the task.
 Task<CommandResult> SimulateAfter(Tools& tools, CibCopy& copy, std::vector<std::string> event);
 
 inline std::string ReadText(const std::string& path) {

@@ -22,8 +22,8 @@ namespace {
 constexpr std::size_t kMostWaiting = 64;  // for one cluster
 constexpr std::size_t kMostAsking = 8;    // threads
 constexpr absl::Duration kCheckTick = absl::Milliseconds(100);
-// No further trial of a remedy begins once trials have taken this long. A trial runs pcs and takes seconds on a busy DC.
-// The last one may take kRemedyTrialTimeout more, and the client waits two minutes for the check.
+// No further trial of a remedy begins once trials have taken this long. A trial runs pcs and takes seconds on a busy
+// DC. The last one may take kRemedyTrialTimeout more, and the client waits two minutes for the check.
 constexpr absl::Duration kTimeForTrials = absl::Seconds(45);
 constexpr char kIdPrefix[] = "c";
 

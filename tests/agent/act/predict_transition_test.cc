@@ -207,7 +207,7 @@ class PredictTransitionTest : public ActorFixture {
     });
     cluster_.Next("crm_simulate", FakeCluster::Exit(0, ClusterFixture(fixture)));
   }
-  // The next crm_simulate saves the CIB with a mark, and prints what Pacemaker 3.0.0 prints whenever it injects an event.
+  // The next crm_simulate saves the CIB with a mark, and prints what Pacemaker 3.0.0 prints for an injected event.
   void Injects() {
     cluster_.BeforeNext("crm_simulate", [this] {
       const std::vector<std::string> words = absl::StrSplit(cluster_.calls.back(), ' ');
