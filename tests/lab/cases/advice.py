@@ -184,6 +184,8 @@ def test_no_command_of_check_stops_an_instance(lab):
         _offers_nothing(findings["cluster.leftovers"], "cli-prefer-mail would stop mail-address on node-01")
         followed += _follow(lab, findings, "resource.interleave")
         _sh(lab, "cibadmin --delete-all --force --xpath \"//*[@id='mail-home' or @id='cli-prefer-mail']\"")
+        # The group may now move to a less busy node. Maintenance mode would put off that move until it ends.
+        _settle(lab)
 
         # Jetty keeps running in all of these states, as long as it is unmanaged.
         _sh(lab, f"""crm_resource --resource {primitive} --meta --set-parameter is-managed --parameter-value false
