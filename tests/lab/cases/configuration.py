@@ -45,7 +45,7 @@ def _configurations(lab):
     places = lab.settings.places
     # Where the settings are at the top of the mount with the WAR, its kept releases are beside them, in .jettyfleet.
     look = (f"cd {places.jetty_settings} && find . -path ./webapps -prune -o -path ./logs -prune -o "
-            "-path ./.jettyfleet -prune -o -type f ! -name worker-name.ini -print | sort | xargs sha256sum | "
+            "-path ./.jettyfleet/WEB-INF -prune -o -type f ! -name worker-name.ini -print | sort | xargs sha256sum | "
             f"sha256sum; sha256sum {places.options}/{places.jetty_unit}")
     return {node: lab.must(node, "sh", "-c", look) for node in lab.nodes}
 
