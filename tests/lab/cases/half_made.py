@@ -39,12 +39,14 @@ def _mends(lab, *steps, running_go_on=True):
 
 def test_full_the_clones_name_is_nobodys_business_but_a_clone_has_to_be_there(lab):
     _, clone = clone_of(lab)
+    before = _processes(lab)
     # pcs can rename a clone only by removing it, which stops every instance. One change of the CIB stops none.
     configuration = lab.must("node-01", "cibadmin", "--query", "--scope", "configuration")
     lab.must("node-01", "cibadmin", "--replace", "--scope", "configuration", "--xml-text",
              configuration.replace(f'"{clone}', '"jetty-everywhere'))
     idle(lab)
     check(clone_of(lab)[1] == "jetty-everywhere", f"the clone was not renamed: {clone_of(lab)}")
+    check(_processes(lab) == before, f"renaming the clone stopped an instance: {before} became {_processes(lab)}")
     plan = lab.jettyfleet("plan", "-f", YAML)
     check(plan.code == 0, f"the name of the clone is nobody's business: {plan}")
     lab.harms(harm.errors(25))  # without its clone, no instance serves for a while
