@@ -65,6 +65,12 @@ class NginxTest(DriverTest):
         self.assertEqual((self.file.read_bytes(), self.file.stat().st_mode & 0o777), (SERVERS, 0o640))
         self.assertEqual(len(self.workers), 3)
 
+    def test_a_drain_alone_takes_the_server_out(self):
+        self.call("set jetty b drain")
+        self.assertIn(b"60s  down; # name=b", self.file.read_bytes())
+        self.assertIn("b maint", self.call("status jetty"))
+        self.assertEqual(len(self.workers), 2)
+
     def test_status_reports_what_is_loaded(self):
         self.call("status jetty")
         self.file.write_bytes(SERVERS.replace(b"weight=2", b"down"))
