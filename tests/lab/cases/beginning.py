@@ -29,6 +29,13 @@ def on_nodes_alike(test):
     return test
 
 
+def compile_pages_on_machines(lab):
+    """An emulated Jetty takes longer to compile a page than a client waits for it."""
+    for node in set(lab.settings.machines) & set(lab.nodes):
+        for page in ("report.jsp?s=1", "upload.jsp"):
+            lab.must(node, "curl", "-sk", "-m", "100", "-o", "/dev/null", f"{lab.url(node)}/counter/{page}")
+
+
 def bring_there(lab, bare):
     wanted = f'type="{lab.settings.places.jetty_unit}"'
     for number, cluster in enumerate(lab.clusters, 1):

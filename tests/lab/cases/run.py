@@ -107,6 +107,7 @@ def run(lab, test):
 def with_clients(lab, test):
     """Beside clients, who are to be served whole."""
     lab.assert_whole()
+    beginning.compile_pages_on_machines(lab)
     function = catalogue.function(test.name)
     lab.harm = harm.NONE
     with follow.Visitors(lab, host=getattr(function, "clients_host", "ops-01")) as visitors:
