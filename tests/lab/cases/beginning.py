@@ -30,7 +30,7 @@ def on_nodes_alike(test):
 
 
 def compile_pages_on_machines(lab):
-    """An emulated Jetty takes longer to compile a page than a client waits for it."""
+    """Requests the clients' pages once, so that no client has to wait while an emulated Jetty compiles them."""
     for node in set(lab.settings.machines) & set(lab.nodes):
         for page in ("report.jsp?s=1", "upload.jsp"):
             lab.must(node, "curl", "-sk", "-m", "100", "-o", "/dev/null", f"{lab.url(node)}/counter/{page}")
