@@ -22,7 +22,7 @@ class NoLab(Exception):
 
 
 class Stopped(Exception):
-    """The run was interrupted, so the test that was running has no result."""
+    """The run was interrupted, so the try that was running has no result."""
 
 
 class TestLab(Protocol):
@@ -66,12 +66,17 @@ def _settle(lab: TestLab, queue: Queue, listener: Listener, test: Test) -> Verdi
         verdict = queue.judge(test, one.passed, one.seconds)
         listener.tried(lab.name, test, verdict, one)
         return verdict
-    verdict = judged(lab.run(test, 1))
+    first = lab.run(test, 1)
+    verdict = judged(first)
     if verdict is not Verdict.AGAIN:
         return verdict
     try:
         lab.renew()
+        second = lab.run(test, 2)
     except NoLab as why:
-        judged(Try(False, 0.0, f"there was no lab for its second try: {why}\n"))
+        judged(Try(False, first.seconds, f"there was no lab for its second try: {why}\n"))
         raise
-    return judged(lab.run(test, 2))
+    except Stopped:
+        judged(Try(False, first.seconds, "the run was interrupted before its second try ended\n"))
+        raise
+    return judged(second)

@@ -5,7 +5,7 @@ from typing import Optional
 
 from suite.catalogue import Test
 from suite.work_queue import MOST_SECOND_TRIES_IN_VAIN, Queue, Verdict
-from suite.worker import NoLab, Try, work
+from suite.worker import NoLab, Stopped, Try, work
 
 
 class FakeLab:
@@ -99,6 +99,15 @@ class WorkerTest(unittest.TestCase):
         verdicts, queue, listener = run(lab, Test("a", seconds=2), Test("b", seconds=1))
         self.assertEqual(verdicts, {"a": Verdict.FAILED})
         self.assertEqual(([test.name for test in queue.left()], listener.lost_labs), (["b"], ["fake"]))
+
+    def test_a_failure_is_not_forgotten_when_its_second_try_is_interrupted(self) -> None:
+        class InterruptedLab(FakeLab):
+            def run(self, test: Test, number: int) -> Try:
+                if number == 2:
+                    raise Stopped()
+                return super().run(test, number)
+        _, queue, _ = run(InterruptedLab({"a": [False]}), Test("a"))
+        self.assertEqual([(one.verdict, one.seconds) for one in queue.ended], [(Verdict.FAILED, 1.0)])
 
 
 if __name__ == "__main__":
