@@ -37,6 +37,10 @@ absl::Duration RestDeadline(const ClusterView& view) {
 
 absl::Duration ReadyDeadline(const ClusterView& view) { return std::max(kReadyDeadline, LimitsFor(view).start); }
 
+// Each poll costs the nodes processor time that a starting application needs. The pause therefore grows with the wait,
+// and delays its end by a twentieth at most.
+absl::Duration ReadinessPoll(absl::Duration waited) { return std::clamp(waited / 20, kAskAgain, absl::Seconds(2)); }
+
 // What a step does to an instance is over before the lease is.
 DrainLimits DrainLimitsOf(const ClusterView& view) {
   return {.lease = RestDeadline(view) + ReadyDeadline(view),
@@ -527,10 +531,11 @@ void ApplyRun::Ready(ChangeTurn* turn) {
   if (turn->now - phase_began_ > ReadyDeadline(turn->view)) {
     return End(absl::InternalError(absl::StrCat("not ready: ", absl::StrJoin(readiness.missing, "; "))), turn);
   }
-  turn->WatchCluster(kAskAgain);
-  turn->AskAllNodes(Reach::Fact::kUnits, kAskAgain, phase_began_);
-  turn->AskAllNodes(Reach::Fact::kHttp, kAskAgain, phase_began_);
-  turn->LookAtServers(kAskAgain, phase_began_);
+  const absl::Duration poll = ReadinessPoll(turn->now - phase_began_);
+  turn->WatchCluster(poll);
+  turn->AskAllNodes(Reach::Fact::kUnits, poll, phase_began_);
+  turn->AskAllNodes(Reach::Fact::kHttp, poll, phase_began_);
+  turn->LookAtServers(poll, phase_began_);
 }
 
 void ApplyRun::ForgetPredictions() {
