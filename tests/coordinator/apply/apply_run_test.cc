@@ -954,6 +954,16 @@ TEST(ApplyRunTest, InstancesThatDoNotComeAreADeadlineThatNamesThem) {
   EXPECT_FALSE(cluster.locked());
 }
 
+TEST(ApplyRunTest, ANodeThatStartsSlowlyIsPolledAboutOnceASecond) {
+  ScriptedCluster cluster;
+  cluster.most_instances = 2;
+  int polls = 0;
+  cluster.units_are_read = [&polls](const std::string& host) { polls += host == "node-03" ? 1 : 0; };
+  EXPECT_FALSE(cluster.Run().ok());
+  EXPECT_GT(polls, absl::ToInt64Seconds(cluster.took()) / 2);
+  EXPECT_LT(polls, absl::ToInt64Seconds(cluster.took()) * 2);
+}
+
 TEST(ApplyRunTest, AnInstanceThatPacemakerHasGivenUpIsNotWaitedFor) {
   ScriptedCluster cluster;
   cluster.most_instances = 2;
