@@ -44,11 +44,10 @@ def _rolled_out(lab, one_in, *options, state):
     return rollout, report
 
 
-def test_full_errors_that_only_real_clients_see_take_a_release_back(lab):
-    first, _ = _rolled_out(lab, 0, "--bake", "0s", state=PASSED)
+def _errors_of_real_clients_cause_a_rollback(lab, seconds_before):
     canary = lab.other_than_dc()
     with Follower(lab, "ops-01", "python3", "-c", OTHERS) as others:
-        time.sleep(60)
+        time.sleep(seconds_before)
         rollout, report = _rolled_out(lab, 50, "--canary", canary, "--bake", "3m", "--budget-client-errors", "20",
                                       state=FAILED)
         check("real" in report["reason"] and canary in report["reason"], report["reason"])
@@ -60,6 +59,17 @@ def test_full_errors_that_only_real_clients_see_take_a_release_back(lab):
         last = max(at for (at, _, errors), (_, _, before) in zip(seen[1:], seen) if errors > before)
         print(f"    the last error came {last - spent:.1f} s after the budget was spent", flush=True)
         check(last - spent < 10, "it took too long")
+
+
+def test_a_new_page_that_fails_for_real_clients_causes_a_rollback(lab):
+    before = lab.versions()
+    _errors_of_real_clients_cause_a_rollback(lab, seconds_before=10)
+    check(lab.versions() == before, f"the nodes serve {lab.versions()}, and served {before}")
+
+
+def test_full_errors_that_only_real_clients_see_take_a_release_back(lab):
+    first, _ = _rolled_out(lab, 0, "--bake", "0s", state=PASSED)
+    _errors_of_real_clients_cause_a_rollback(lab, seconds_before=60)
     lab.jettyfleet("rollout", "rollback", first, "--why", "lab test", timeout=400)
 
 
