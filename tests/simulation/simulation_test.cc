@@ -35,17 +35,18 @@
 namespace jettyfleet {
 namespace {
 
-// Sanitizers make each schedule ten to fifty times as slow.
-#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-constexpr uint64_t kUsual = 2'000;
-#elif !defined(NDEBUG)
-constexpr uint64_t kUsual = 5'000;
+// With fewer seeds than this, a rare pair of features may not meet.
+constexpr uint64_t kEnoughForAllPairs = 2'000;
+
+// Every slice of the slow tests runs new seeds in addition.
+#ifndef NDEBUG
+constexpr uint64_t kUsual = kEnoughForAllPairs;
 #else  // --config=release
 constexpr uint64_t kUsual = 50'000;
 #endif
 
-// With fewer seeds than this, a rare pair of features may not meet.
-constexpr uint64_t kEnoughForAllPairs = 2'000;
+// Each of these seeds is above kEnoughForAllPairs, and has found a fault. Add a seed here when you fix what it found.
+constexpr uint64_t kSeedsThatFailed[] = {2215, 2230, 2638, 3206, 3521, 3933, 4042, 4444, 4702, 9280, 16806, 20408};
 
 // A series of seeds has a function that draws a setup, and a share of the number of schedules.
 struct Series {
@@ -55,8 +56,8 @@ struct Series {
 };
 
 constexpr Series kOperations = {"", SetupOf, 1};
-constexpr Series kRollouts = {" --rollout", RolloutSetupOf, 50};
-constexpr Series kChanges = {" --change", ChangeSetupOf, 10};
+constexpr Series kRollouts = {" --rollout", RolloutSetupOf, 20};
+constexpr Series kChanges = {" --change", ChangeSetupOf, 4};
 
 uint64_t schedules = kUsual;
 uint64_t first_seed = 1;
@@ -170,6 +171,15 @@ TEST(Simulation, NoScheduleBreaksAnInvariant) {
   const Totals totals = RunSeries(kOperations);
   ExpectNoViolation(totals);
   if (totals.runs >= kEnoughForAllPairs) ExpectAllPairsMet(totals);
+}
+
+TEST(Simulation, NoSeedThatHasFailedFailsAgain) {
+  if (only_seed > 0) return;
+  Totals totals;
+  for (const uint64_t seed : kSeedsThatFailed) {
+    AddRun(kOperations, seed, RunSetup(kOperations.setup_of(seed), /*show=*/false), &totals);
+  }
+  for (const auto& [seed, failure] : totals.failures) ADD_FAILURE() << failure;
 }
 
 TEST(Simulation, NoRolloutOnManyClustersOfFiveNodesBreaksAnInvariant) {

@@ -51,6 +51,51 @@ SHAPES = [
 ]
 BY_NAME = {shape.name: shape for shape in SHAPES}
 
+# Every landing runs these tests on the plain shape: one for each mechanism that only a real cluster shows. Together
+# they have to end within 15 minutes on two labs, so a new one needs a mechanism that none of these covers.
+CORE = [
+    # A new user takes this path, without any option.
+    "main_job.test_apply_*",
+    "checks.test_a_healthy_cluster_*",
+    "defaults.*",
+    # Each of these has another way to find a bad release.
+    "rollouts.test_a_war_that_does_not_deploy_*",
+    "smoke_tests.test_a_release_that_refuses_posts_*",
+    "clients.test_a_new_page_that_fails_*",
+    "configuration.test_what_jetty_would_not_start_with_*",
+    # These are the other operations, and the other parts of a release.
+    "real_applications.test_a_real_war_and_a_jetty_home_*",
+    "configuration.test_an_archive_and_its_configuration_*",
+    "scenarios.test_a_fault_of_each_kind_*",
+    "maintenance.test_a_task_runs_*",
+    "by_hand.test_a_node_without_power_*",
+    "recover.test_a_failure_is_told_at_once_*",
+    # These are the ways to control a load balancer.
+    "routes.test_a_drained_node_gets_no_traffic_*",
+    "routes.test_a_drained_server_stays_out_*",
+    "drivers.test_no_request_fails_in_a_drill_behind_nginx",
+    "check_port.test_no_request_fails_in_a_drill_*",
+    # Here jettyfleet itself is killed, cut off or without power.
+    "faults.test_killed_for_good_in_evict_*",
+    "routes.test_a_lease_ends_over_a_restart_*",
+    "apply_faults.test_in_a_minority_*",
+    "power_cut.test_a_node_that_loses_power_*",
+    "power_cut.test_an_archive_that_was_put_in_place_*",
+    # These show who may act, and with which privileges.
+    "access.test_a_right_that_is_taken_away_*",
+    "people.test_who_is_denied_*",
+    "owners.test_a_drill_has_the_cluster_to_itself",
+    "prober.test_it_is_not_root_*",
+    # These are refusals that depend on what the real tools report.
+    "scenarios.test_a_node_that_would_not_come_back_*",
+    "scenarios.test_without_consent_*",
+    "rollouts.test_a_full_disk_stops_it_*",
+    "routes.test_no_node_is_stopped_where_*",
+    "bad_input.test_a_pcs_that_fails",
+    "half_made.test_an_existing_cluster_is_adopted",
+    "sessions.test_sessions_without_affinity_*",
+]
+
 
 def matching(patterns: Sequence[str], names: Iterable[str]) -> list[str]:
     return [name for name in names if any(fnmatch.fnmatchcase(name, pattern) for pattern in patterns)]
@@ -63,7 +108,7 @@ def rows(names: Sequence[str]) -> list[tuple[str, str]]:
 
 def is_on_landing(shape: str, name: str) -> bool:
     """Returns whether `./run-tests --all` runs the test. All others run in slices."""
-    return shape == "plain" and ".test_full_" not in name
+    return shape == "plain" and bool(matching(CORE, [name]))
 
 
 def problems(names: Sequence[str]) -> list[str]:
@@ -72,4 +117,6 @@ def problems(names: Sequence[str]) -> list[str]:
     return [*(f"{name} is in no row of tests/lab/suite/table.py; add it to one"
               for name in names if name not in listed),
             *(f"{pattern} in the row {shape.name} of tests/lab/suite/table.py matches no test; correct or remove it"
-              for shape in SHAPES for pattern in shape.tests if not matching([pattern], names))]
+              for shape in SHAPES for pattern in shape.tests if not matching([pattern], names)),
+            *(f"{pattern} in CORE of tests/lab/suite/table.py matches no test of the plain shape; correct or remove it"
+              for pattern in CORE if not matching([pattern], matching(BY_NAME["plain"].tests, names)))]

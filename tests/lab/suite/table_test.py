@@ -20,6 +20,19 @@ class TableTest(unittest.TestCase):
         [problem] = table.problems([name for name in self.names if not name.startswith("keepalived.")])
         self.assertIn("keepalived.*", problem)
 
+    def test_a_renamed_test_does_not_leave_the_core_unnoticed(self):
+        renamed = [name.replace("smoke_tests.test_a_release_", "smoke_tests.test_one_") for name in self.names]
+        [problem] = table.problems(renamed)
+        self.assertIn("CORE", problem)
+        self.assertIn("smoke_tests.test_a_release_", problem)
+
+    def test_a_new_test_is_slow_until_it_is_added_to_the_core(self):
+        self.assertFalse(table.is_on_landing("plain", "rollouts.test_something_new"))
+
+    def test_a_landing_uses_only_the_plain_shape(self):
+        shapes = {shape for shape, name in table.rows(self.names) if table.is_on_landing(shape, name)}
+        self.assertEqual(shapes, {"plain"})
+
     def test_every_module_guards_some_code(self):
         self.assertEqual({name.partition(".")[0] for name in self.names}, set(guards.GUARDS))
 
