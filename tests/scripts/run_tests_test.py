@@ -6,6 +6,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
 ROOT = pathlib.Path(__file__).absolute().parents[2]
@@ -138,6 +139,16 @@ class CompileCacheTest(Checkout):
             os.utime(path, (used, 1))
         self.assertEqual(self.start("scripts/compile-cache", str(self.root / "my cache"), "1").returncode, 0)
         self.assertEqual([path.exists() for path in (*entries, other)], [True, False, True, True])
+
+    def test_an_old_entry_that_every_build_reads_stays(self):
+        prune = ("scripts/compile-cache", str(self.root / "cache"), "1")
+        entries = []
+        for digit in "abc":
+            entries.append(self.write(f"cache/cas/{digit * 64}", "x" * 400_000))
+            time.sleep(0.05)  # File times advance in ticks.
+            entries[0].read_bytes()
+            self.assertEqual(self.start(*prune).returncode, 0)
+        self.assertEqual([path.exists() for path in entries], [True, False, True])
 
 
 if __name__ == "__main__":
