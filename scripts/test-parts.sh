@@ -29,7 +29,13 @@ limited_as_root() { as_root "$1" "${limiter[@]}" "$(time_limit)" "${@:2}"; }
 
 # check COMMAND...: runs the command, and counts it as one test.
 check() {
-  if limited "$@"; then
+  limited "$@"
+  count_result $?
+}
+
+# count_result EXIT_CODE: counts one test.
+count_result() {
+  if [ "$1" = 0 ]; then
     passed=$((passed + 1))
   else
     failed=$((failed + 1))

@@ -73,6 +73,12 @@ class RunTestsTest(Checkout):
             self.assertEqual(done.stdout.count("NOT RUN"), len(PARTS) - number - 1, done)
             self.stand_in(name, f"echo '{OUTPUT.get(name, '')}'")
 
+    def test_a_finding_of_lintian_is_shown_and_ends_the_run(self):
+        self.stand_in("bin/lintian", "echo 'W: jettyfleet: no-manual-page'; exit 2")
+        done = self.start("./run-tests", "--all")
+        self.assertEqual(done.returncode, 1, done)
+        self.assertRegex(done.stdout, r"(?s)no-manual-page.*NOT RUN lab tests.* passed, 1 failed\n$")
+
     def test_a_failure_of_bazel_counts_although_its_reports_are_good(self):
         self.stand_in("scripts/bazel", "exit 1")
         self.assertEqual(self.start("./run-tests").returncode, 1)
