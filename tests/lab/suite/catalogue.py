@@ -30,7 +30,7 @@ class Test:
 
 def defined(folder: pathlib.Path = CASES) -> list[str]:
     """Returns MODULE.FUNCTION for every test in the folder, without importing anything."""
-    return [f"{path.stem}.{name}" for path in sorted(folder.glob("*.py"))
+    return [f"{path.stem}.{name}" for path in sorted(folder.rglob("*.py"))
             for name in re.findall(r"(?m)^def (test_\w+)", path.read_text(encoding="utf-8"))]
 
 

@@ -15,6 +15,7 @@ from suite.catalogue import REPOSITORY
 RESULTS = REPOSITORY / "tests/results.tsv"
 HEADER = "test\tresult\tcommit\tdate\tseconds\tseed"
 DATE = "%Y-%m-%dT%H:%M"
+VERDICTS = ("PASS", "FLAKY", "FAIL")
 LINE = re.compile(r"(\S+)\t(PASS|FLAKY|FAIL)\t(\w+(?:\.dirty)?)\t(\S+)\t(\d+)\t(\d+|-)")
 
 
@@ -43,9 +44,8 @@ def read(path: pathlib.Path = RESULTS) -> dict[str, Result]:
             key, result = _parse(line)
         except ValueError:
             raise BadResults(f"{path}:{number}: not a result; remove this line, and run its test again") from None
-        # A merge may keep the lines of both sides.
-        if key not in results or results[key].date <= result.date:
-            results[key] = result
+        # A merge may keep the lines of both sides. The later one may be of older code, so the worse one counts.
+        results[key] = max(result, results.get(key, result), key=lambda one: (VERDICTS.index(one.verdict), one.date))
     return results
 
 

@@ -1,3 +1,4 @@
+import dataclasses
 import datetime
 import pathlib
 import tempfile
@@ -34,12 +35,14 @@ class ResultsTest(unittest.TestCase):
             writer.join()
         self.assertEqual(len(results.read(self.path)), 30)
 
-    def test_of_two_merged_lines_the_later_one_counts(self):
-        results.store("plain/a", PASSED, self.path)
-        earlier = self.path.read_text()
-        results.store("plain/a", FAILED, self.path)
-        self.path.write_text((self.path.read_text() + earlier).replace("\n", "\r\n"))
-        self.assertEqual(results.read(self.path), {"plain/a": FAILED})
+    def test_a_merge_hides_no_failure(self):
+        for passed in (PASSED, dataclasses.replace(PASSED, date=FAILED.date + datetime.timedelta(days=1))):
+            for first, second in ((passed, FAILED), (FAILED, passed)):
+                results.store("plain/a", first, self.path)
+                other_side = self.path.read_text()
+                results.store("plain/a", second, self.path)
+                self.path.write_text((self.path.read_text() + other_side).replace("\n", "\r\n"))
+                self.assertEqual(results.read(self.path), {"plain/a": FAILED})
 
     def test_a_damaged_line_is_named_and_the_file_stays(self):
         for line in ("<<<<<<< HEAD", "plain/a\tPASS\tabc\tyesterday\t3\t-", "plain/a\tOK\tabc\t2027-01-04T12:00\t3\t-"):

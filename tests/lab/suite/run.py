@@ -72,7 +72,8 @@ def main() -> int:
     keys = {f"{shape}/{name}" for shape, name in rows}
     selected = select(options, rows)
     if not selected:
-        sys.exit(f"no test matches --only and --shape; the shapes are {', '.join(table.BY_NAME)}")
+        sys.exit("no test in tests/lab/suite/table.py matches --only and --shape; "
+                 f"the shapes are {', '.join(table.BY_NAME)}")
 
     LOGS.mkdir(parents=True, exist_ok=True)
     lock = open(LOGS / f"{options.name}.lock", "w", encoding="utf-8")

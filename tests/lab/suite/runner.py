@@ -25,8 +25,10 @@ class Runner:
         """`make_lab` gets a shape and the lab's number. `labs` says how many labs each shape gets at most."""
         self._report, self._make_lab, self._labs, self._start_seconds = report, make_lab, labs, start_seconds
         self._without_lab: list[Test] = []
-        # The deadline of ./run-tests then takes the labs down as Ctrl-C does.
+        # The deadline of ./run-tests and a closed terminal take the labs down as Ctrl-C does. nohup keeps its effect.
         signal.signal(signal.SIGTERM, signal.default_int_handler)
+        if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
+            signal.signal(signal.SIGHUP, signal.default_int_handler)
 
     def run_all(self, tests: Sequence[Test]) -> bool:
         """Returns whether every test was run and none failed."""

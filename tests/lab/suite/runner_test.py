@@ -27,7 +27,8 @@ class ShellLab:
     def run(self, test, number):
         self._tries.append((test.name, test.seed))
         script = {"passes": "true", "fails": "false", "flaky": f"test {number} = 2",
-                  "interrupts": f"kill -TERM {os.getpid()}; sleep 100"}[test.name]
+                  "interrupts": f"kill -TERM {os.getpid()}; sleep 100",
+                  "hangs-up": f"kill -HUP {os.getpid()}; sleep 100"}[test.name]
         code, output = self._processes.run(["sh", "-c", script], 100)
         return Try(code == 0, 1.0, output)
 
@@ -39,6 +40,7 @@ class ShellLab:
 class RunnerTest(unittest.TestCase):
     def setUp(self):
         self.addCleanup(signal.signal, signal.SIGTERM, signal.getsignal(signal.SIGTERM))
+        self.addCleanup(signal.signal, signal.SIGHUP, signal.signal(signal.SIGHUP, signal.SIG_DFL))
         self.output = self.enterContext(contextlib.redirect_stdout(io.StringIO()))
         self.stored, self.tries, self.ended = {}, [], []
         self.runner = Runner(Report("lab", "3baea0cb", self.stored.__setitem__),
@@ -62,6 +64,10 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(self.ended, ["plain"])
         self.assertEqual(self.output.getvalue().splitlines()[-3:],
                          ["NOT RUN plain/interrupts", "NOT RUN other/fails", "lab: 1 passed, 2 failed, 0 flaky"])
+
+    def test_a_closed_terminal_takes_the_lab_down(self):
+        self.assertFalse(self.runner.run_all([Test("hangs-up")]))
+        self.assertEqual(self.ended, ["plain"])
 
     def test_a_slice_passes_although_it_leaves_tests_out(self):
         self.assertTrue(self.runner.run_slice([Test("passes", seconds=50), Test("fails", seconds=50)], 60))

@@ -30,9 +30,10 @@ def summarise(keys: Sequence[str], known: Mapping[str, results.Result], reasons:
     counts = collections.Counter(result.verdict for result in listed.values())
     lines = [f"recorded results of {len(keys)} tests: PASS {counts['PASS']}, FLAKY {counts['FLAKY']}, "
              f"FAIL {counts['FAIL']}, never run {len(keys) - len(listed)}"]
-    if listed:
-        oldest = min(listed.values(), key=lambda result: result.date)
-        lines.append(f"  the oldest is from {oldest.date:%Y-%m-%d}, commit {oldest.commit}")
+    if not listed:
+        return [*lines, f"  tests/{results.RESULTS.name} is missing or empty; restore it from git"], False
+    oldest = min(listed.values(), key=lambda result: result.date)
+    lines.append(f"  the oldest is from {oldest.date:%Y-%m-%d}, commit {oldest.commit}")
     unexplained = [key for key, result in listed.items()
                    if result.verdict == "FAIL" and key not in reasons and key not in on_landing]
     for key, result in listed.items():
@@ -60,7 +61,7 @@ def main() -> int:
 
     names = catalogue.defined()
     # A slow test that cannot even be imported must fail now, and not when its turn comes.
-    for name in names:
+    for name in table.matching([pattern for shape in table.SHAPES for pattern in shape.tests], names):
         catalogue.function(name)
     rows = table.rows(names)
     keys = [*(f"{shape}/{name}" for shape, name in rows),

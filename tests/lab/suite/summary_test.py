@@ -26,6 +26,9 @@ class SummaryTest(unittest.TestCase):
     def test_a_test_that_the_landing_runs_again_needs_none(self):
         self.assertTrue(summarise("FAIL", on_landing={"plain/a"})[1])
 
+    def test_the_loss_of_all_results_is_a_failure(self):
+        self.assertFalse(summary.summarise(["plain/a"], {}, {}, ())[1])
+
     def test_flaky_and_never_run_tests_are_counted(self):
         text, passed = summarise("FLAKY")
         self.assertTrue(passed)

@@ -1,6 +1,7 @@
 """The table of lab shapes, and of the tests that run on each. Every test in tests/lab/cases must be in a row."""
 from __future__ import annotations
 
+import collections
 import dataclasses
 import fnmatch
 from typing import Iterable, Sequence
@@ -112,10 +113,12 @@ def is_on_landing(shape: str, name: str) -> bool:
 
 
 def problems(names: Sequence[str]) -> list[str]:
-    """Returns a line for each test that no row runs, and for each pattern that matches no test."""
+    """Returns a line for each test that would not run, and for each pattern that matches no test."""
     listed = {name for _, name in rows(names)}
     return [*(f"{name} is in no row of tests/lab/suite/table.py; add it to one"
               for name in names if name not in listed),
+            *(f"{name} is defined twice, so that only one of them runs; rename the other"
+              for name, count in collections.Counter(names).items() if count > 1),
             *(f"{pattern} in the row {shape.name} of tests/lab/suite/table.py matches no test; correct or remove it"
               for shape in SHAPES for pattern in shape.tests if not matching([pattern], names)),
             *(f"{pattern} in CORE of tests/lab/suite/table.py matches no test of the plain shape; correct or remove it"

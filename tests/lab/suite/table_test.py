@@ -16,6 +16,10 @@ class TableTest(unittest.TestCase):
             [problem] = table.problems([*self.names, name])
             self.assertIn(name, problem)
 
+    def test_a_test_that_hides_another_is_named(self):
+        [problem] = table.problems([*self.names, self.names[0]])
+        self.assertIn(self.names[0], problem)
+
     def test_a_pattern_without_a_test_is_named(self):
         [problem] = table.problems([name for name in self.names if not name.startswith("keepalived.")])
         self.assertIn("keepalived.*", problem)
