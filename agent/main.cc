@@ -85,6 +85,7 @@ int Run(Loop& loop, ProcessRunner& processes, const Settings& settings) {
   options.identity.set_kind(balancer ? v1::Hello::KIND_LOAD_BALANCER : v1::Hello::KIND_NODE);
   options.identity.set_also_load_balancer(!balancer && !settings.haproxy_socket.empty());
   options.identity.set_reports_arrivals(!balancer);
+  options.identity.set_compares_archives(!balancer);
   options.identity.set_installation_id(InstallationId(settings.state));
   options.identity.set_boot_id(BootId());
   options.identity.set_restart_sequence(*sequence);

@@ -335,6 +335,10 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
                   "node before it receives traffic (default); no-trial: only on updated nodes (use this if the current "
                   "release fails the test); off: never",
                   modes, [spec](auto mode) { spec->mutable_rollout()->set_smoke_test(mode); });
+  command.add_flag_callback(
+      "--leave-files-behind", [spec] { spec->mutable_rollout()->set_leave_files_behind(true); },
+      "Replace a tree even if the new one lacks data, edited settings or mounts that the deployed one has. They stay "
+      "in the old tree");
   command.add_option_function<uint64_t>(
       "--rate", [spec](uint64_t value) { spec->mutable_rollout()->set_bytes_per_second(value); },
       "Maximum download rate of each node, in bytes per second (default: no limit)");

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
@@ -151,6 +153,25 @@ std::string OneLine(absl::string_view text) {
 
 std::string SavedText(absl::string_view bytes) {
   return absl::StrReplaceAll(Decoded(bytes), {{"\r\n", "\n"}, {"\r", "\n"}, {"\xc2\xa0", " "}, {"\xe2\x80\xaf", " "}});
+}
+
+std::string BytesText(uint64_t bytes) {
+  if (bytes < 1024) return absl::StrCat(bytes, " B");
+  double number = static_cast<double>(bytes) / 1024;
+  const char* unit = "KiB";
+  for (const char* const larger : {"MiB", "GiB"}) {
+    if (number < 1024) break;
+    number /= 1024;
+    unit = larger;
+  }
+  return absl::StrFormat("%.1f %s", number, unit);
+}
+
+std::string ShellWord(absl::string_view word) {
+  const bool is_plain = !word.empty() && std::all_of(word.begin(), word.end(), [](char c) {
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("-_=.,:/@%+", c);
+  });
+  return is_plain ? std::string(word) : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'");
 }
 
 std::string TextDiff(absl::string_view first, absl::string_view second, std::size_t most_lines) {

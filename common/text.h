@@ -3,6 +3,7 @@
 #define JETTYFLEET_COMMON_TEXT_H_
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "absl/strings/string_view.h"
@@ -29,6 +30,12 @@ std::string OneLine(absl::string_view text);
 // spaces. UTF-16 is known by its mark, or by the zero bytes of plain letters; what is neither that nor UTF-8 stays as
 // it is, for whoever reads it to refuse.
 std::string SavedText(absl::string_view bytes);
+
+// Returns a size such as "512 B", "1.5 KiB" or "200.0 MiB".
+std::string BytesText(uint64_t bytes);
+
+// Quotes `word` for a command that people paste into a shell, if it needs that.
+std::string ShellWord(absl::string_view word);
 
 // How two texts differ, for people. Pure.
 

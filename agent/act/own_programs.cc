@@ -15,9 +15,7 @@
 #include "absl/time/time.h"
 #include "agent/act/outcome.h"
 #include "agent/act/sweep.h"
-#include "common/archive/release_kind.h"
 #include "common/log.h"
-#include "common/proto_time.h"
 #include "common/text.h"
 
 namespace jettyfleet {
@@ -41,65 +39,16 @@ bool NoMarkers(const Inspector& inspector) {
 // The program waits 3 s for each unit's directories that do not answer.
 constexpr absl::Duration kMarkerSweepTimeout = absl::Minutes(1);
 
-void AddPlace(const StagerOptions& options, const v1::ConfigurationPlace& place, std::vector<std::string>* argv) {
-  if (place.unit().empty()) return;
-  argv->push_back("--state=" + options.state);
-  argv->push_back("--place-unit=" + place.unit());
-  argv->push_back("--place-node=" + place.node());
-  if (!place.address().empty()) argv->push_back("--place-address=" + place.address());
-  for (const std::string& folder : options.configuration_below) argv->push_back("--configuration-below=" + folder);
-}
-
-void AddKind(v1::ReleaseKind kind, std::vector<std::string>* argv) {
-  if (kind != v1::RELEASE_KIND_UNSPECIFIED) argv->push_back(absl::StrCat("--kind=", ReleaseKindName(kind)));
-}
-
-std::vector<std::string> Argv(const StagerOptions& options, const v1::StageArchive& act, const std::string& operation) {
-  std::vector<std::string> argv = {options.program,
-                                   "stage",
-                                   "--target=" + act.target(),
-                                   "--sha256=" + act.sha256(),
-                                   absl::StrCat("--size=", act.size()),
-                                   absl::StrCat("--bytes-per-second=", act.bytes_per_second()),
-                                   absl::StrCat("--keep=", act.keep()),
-                                   "--pki=" + options.pki};
+// The message is an argument and not a file, so that a rollback can start on a full disk.
+std::vector<std::string> StagerCommand(const StagerOptions& options, const v1::Action& action) {
+  std::string json;
+  static_cast<void>(google::protobuf::util::MessageToJsonString(action, &json));
+  std::vector<std::string> argv = {options.program, "run", "--state=" + options.state, "--pki=" + options.pki};
   for (const std::string& coordinator : options.coordinators) argv.push_back("--coordinator=" + coordinator);
-  if (act.only_compare()) argv.push_back("--only-compare");
-  if (!operation.empty()) argv.push_back("--operation=" + operation);
-  if (act.comes_with_tree()) argv.push_back("--comes-with-tree");
-  if (act.described_earlier()) argv.push_back("--described-earlier");
   for (const std::string& folder : options.archives_below) argv.push_back("--archives-below=" + folder);
-  AddKind(act.kind(), &argv);
-  AddPlace(options, act.place(), &argv);
+  for (const std::string& folder : options.configuration_below) argv.push_back("--configuration-below=" + folder);
+  argv.push_back("--action=" + json);
   return argv;
-}
-
-std::vector<std::string> Argv(const StagerOptions& options, const v1::DropStaged& act) {
-  std::vector<std::string> argv = {options.program, "drop", "--target=" + act.target(), "--sha256=" + act.sha256()};
-  AddKind(act.kind(), &argv);
-  return argv;
-}
-
-std::vector<std::string> Argv(const StagerOptions& options, const v1::SwitchArchive& act) {
-  std::vector<std::string> argv = {options.program,
-                                   "switch",
-                                   "--target=" + act.target(),
-                                   "--sha256=" + act.sha256(),
-                                   "--unit=" + act.unit(),
-                                   absl::StrCat("--before-us=", absl::ToUnixMicros(FromProto(act.before())))};
-  for (const v1::SwitchedPart& part : act.also()) {
-    const char* const kind = ReleaseKindName(ReleaseKindOf(part));
-    argv.push_back(absl::StrCat("--also=", part.sha256(), ":", kind, "=", part.target()));
-  }
-  AddKind(act.kind(), &argv);
-  AddPlace(options, act.place(), &argv);
-  return argv;
-}
-
-std::vector<std::string> Argv(const StagerOptions& options, const v1::Action& action) {
-  if (action.has_stage_archive()) return Argv(options, action.stage_archive(), action.operation_id());
-  if (action.has_drop_staged()) return Argv(options, action.drop_staged());
-  return Argv(options, action.switch_archive());
 }
 
 v1::ActionResult Told(const StagerOptions& options, const CommandResult& ran) {
@@ -175,7 +124,7 @@ Task<bool> MarkerSweeper::Sweep() {
 }
 
 Task<v1::ActionResult> RunStager(Tools& tools, const StagerOptions& options, v1::Action action) {
-  const CommandResult ran = co_await tools.Run(Argv(options, action));
+  const CommandResult ran = co_await tools.Run(StagerCommand(options, action));
   co_return Told(options, ran);
 }
 

@@ -6,10 +6,12 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "agent/archive/fetcher.h"
+#include "agent/archive/pending_switch.h"
 #include "agent/archive/release_part.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "common/archive/part_file.h"
@@ -21,8 +23,8 @@ namespace jettyfleet {
 // ReadUnitState, or what a test puts in its place.
 using UnitStateReader = std::function<absl::StatusOr<std::string>(const std::string& unit)>;
 
-// All of them block, check their fields, and may be repeated. REFUSED: nothing was changed, save that damaged content
-// was removed. What they answer about digests was read back from the disk.
+// All of them block, check their fields, and may be repeated. REFUSED: nothing was changed, save that damaged or
+// old releases were removed. What they answer about digests was read back from the disk.
 
 // For whom an archive is staged. An older agent says neither.
 struct StagedFor {
@@ -34,23 +36,14 @@ struct StagedFor {
 v1::ActionResult StageArchive(const v1::StageArchive& act, Fetcher& fetcher, WriteCall write,
                               const StagedFor& staged_for, const StagerPlaces& places);
 v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& places);
-// Looks at the unit and at `clock` right before the first rename. Where there are several, what a power cut leaves of them is
-// done before the unit starts (release_part.h).
+// Looks at the unit and at `clock` right before the first rename. Where there are several, what a power cut leaves of
+// them is done before the unit starts (pending_switch.h).
 v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
                                const WriteCall& write, const StagerPlaces& places = {},
                                absl::Status (*reload)() = ReloadUnits);
 
-// StageArchive and DropStaged call these for a release behind a link (linked_release.h), with checked fields.
-v1::ActionResult StageLinkedRelease(const v1::StageArchive& act, Fetcher& fetcher, const StagedFor& staged_for,
-                                    const StagerPlaces& places);
-v1::ActionResult DropLinkedRelease(const v1::DropStaged& act, const StagerPlaces& places);
-
-// Returns the refusal of a release that cannot be fetched, and that this node does not have.
-v1::ActionResult NoLongerKept(const v1::StageArchive& act);
-
-// StageArchive whose target is a folder. Blocks, and may be repeated. REFUSED: it may not be put in place here, or
-// Jetty would not start with it; the message says why. Nothing that Jetty reads is changed.
-v1::ActionResult StageConfiguration(const v1::StageArchive& act, Fetcher& fetcher, const StagerPlaces& places);
+// Adds a bounded number of lines to the answer, as printable text and without repeating any.
+void AddRemarks(const std::vector<std::string>& lines, v1::ActionResult* result);
 
 // What systemd says of one unit, right now.
 
@@ -61,10 +54,10 @@ absl::StatusOr<std::string> ReadUnitState(const std::string& unit,
 
 // What Jetty has made of an archive, and would go on serving beside the next one.
 
-// Removes what `unit`, which is stopped, has unpacked and compiled of `archive`, a file name, below `work` in its base:
-// pages are compiled again only where they are newer than what was compiled, which those of reproducible builds never
-// are. It is done with the rights of the unit's user, whose files they are. Unavailable: something is left.
-absl::Status RemoveMadeFiles(const UnitState& unit, const std::string& archive);
+// Removes what `unit`, which is stopped, has unpacked and compiled of `archives`, which are names, below `work` in its
+// base: pages are compiled again only where they are newer than what was compiled, which those of reproducible builds
+// never are. It is done with the rights of the unit's user, whose files they are. Unavailable: something is left.
+absl::Status RemoveMadeFiles(const UnitState& unit, const std::vector<std::string>& archives);
 
 // Whether Jetty has named `folder` after `archive`, among other things and with other signs in place of some. Pure.
 bool IsMadeOf(const std::string& folder, const std::string& archive);

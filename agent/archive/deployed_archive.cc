@@ -65,11 +65,12 @@ bool DeployedArchive::Is(const struct stat& other) const {
   return kind_ != Kind::kNothing && about_.st_dev == other.st_dev && about_.st_ino == other.st_ino;
 }
 
-absl::StatusOr<FileDress> DeployedArchive::Dress() const {
-  if (kind_ != Kind::kNothing) return DressOf(fd());
-  absl::StatusOr<FileDress> dress = DressOf(directory());
-  if (dress.ok()) dress->mode = 0644;
-  return dress;
+absl::StatusOr<FileAttributes> DeployedArchive::WantedAttributes() const {
+  const absl::StatusOr<FileAttributes> found = ReadFileAttributes(kind_ == Kind::kNothing ? directory() : fd());
+  if (!found.ok()) return found;
+  if (kind_ == Kind::kNothing) return AttributesOfNewEntry(*found, 0644, /*is_directory=*/false);
+  // Another user could put a program that has privileges in the archive's place.
+  return IsAdministratorsAlone(target_) ? *found : WithoutPrivileges(*found);
 }
 
 ContentMemory::ContentMemory(std::string path)

@@ -88,6 +88,24 @@ absl::StatusOr<uint64_t> Fetcher::Fetch(const std::string& sha256, uint64_t size
   }
 }
 
+absl::StatusOr<uint64_t> Fetcher::SizeOf(const std::string& sha256) {
+  v1::FetchArchiveRequest request;
+  request.set_sha256(sha256);
+  grpc::Status status(grpc::StatusCode::UNAVAILABLE, "no coordinator is known");
+  for (std::size_t tried = 0; tried < coordinators_.size(); ++tried) {
+    grpc::ClientContext context;
+    const auto stream = coordinators_[current_]->FetchArchive(&context, request);
+    v1::FetchArchiveResponse response;
+    const bool has_answered = stream->Read(&response);
+    if (has_answered) context.TryCancel();
+    status = stream->Finish();
+    if (has_answered) return response.size();
+    if (!IsBreak(status.error_code())) break;
+    current_ = (current_ + 1) % coordinators_.size();
+  }
+  return status.ok() ? absl::UnavailableError("the coordinator sent too little data") : FromGrpc(status);
+}
+
 Fetcher::StreamEnd Fetcher::ReadStream(Progress& progress) {
   v1::FetchArchiveRequest request;
   request.set_sha256(progress.sha256);

@@ -40,6 +40,9 @@ class Fetcher {
   // is empty. ResourceExhausted: the disk is full. Otherwise the coordinator's own error, and `part` keeps what it has.
   absl::StatusOr<uint64_t> Fetch(const std::string& sha256, uint64_t size, PartFile& part);
 
+  // Asks each coordinator once. An error means that none has the content, or may give it to this node.
+  absl::StatusOr<uint64_t> SizeOf(const std::string& sha256);
+
  private:
   struct Progress {
     const std::string& sha256;

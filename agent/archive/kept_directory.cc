@@ -32,6 +32,11 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr char kLockFile[] = "lock";
+constexpr char kPartExtension[] = ".part";
+constexpr char kStagedExtension[] = ".staged";
+constexpr char kReserve[] = "reserve";
+constexpr int kReserveFiles = 32;
+constexpr uint64_t kReserveBytes = 2 << 20;
 constexpr char kStagedBy[] = "staged-by-";
 constexpr char kDefaultAcl[] = "system.posix_acl_default";
 constexpr std::size_t kMaxOperationBytes = 256;
@@ -118,6 +123,12 @@ absl::StatusOr<KeptDirectory> KeptDirectory::Open(const std::string& target, int
   return KeptDirectory(target, *std::move(own));
 }
 
+absl::StatusOr<KeptDirectory> KeptDirectory::OpenAt(const std::string& target, const std::string& path) {
+  UniqueFd directory(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.ok()) return DiskProblem("open", path, errno);
+  return KeptDirectory(target, std::move(directory));
+}
+
 std::string KeptDirectory::At(absl::string_view name) const { return absl::StrCat(DescriptorPath(fd()), "/", name); }
 
 absl::Status KeptDirectory::WithRealPaths(const absl::Status& status) const {
@@ -126,9 +137,15 @@ absl::Status KeptDirectory::WithRealPaths(const absl::Status& status) const {
 
 absl::Status KeptDirectory::Lock(absl::Duration timeout) {
   if (lock_.ok()) return absl::OkStatus();
-  const std::string path = absl::StrCat(path_, "/", kLockFile);
+  absl::StatusOr<UniqueFd> lock = LockFile(kLockFile, timeout);
+  if (lock.ok()) lock_ = *std::move(lock);
+  return lock.status();
+}
+
+absl::StatusOr<UniqueFd> KeptDirectory::LockFile(const std::string& name, absl::Duration timeout) const {
+  const std::string path = absl::StrCat(path_, "/", name);
   // Whoever can read a file can lock it, so the lock is a file that only root can read.
-  UniqueFd lock(openat(fd(), kLockFile, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
+  UniqueFd lock(openat(fd(), name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600));
   if (!lock.ok()) return DiskProblem("open", path, errno);
   for (absl::Duration waited; flock(lock.get(), LOCK_EX | LOCK_NB) < 0; waited += kLockPause) {
     if (errno != EWOULDBLOCK && errno != EINTR) return DiskProblem("lock", path, errno);
@@ -138,8 +155,64 @@ absl::Status KeptDirectory::Lock(absl::Duration timeout) {
     }
     absl::SleepFor(kLockPause);
   }
-  lock_ = std::move(lock);
-  return absl::OkStatus();
+  return lock;
+}
+
+absl::StatusOr<std::unique_ptr<PartFile>> KeptDirectory::OpenPart(const std::string& sha256,
+                                                                  const WriteCall& write) const {
+  const std::string path = At(sha256 + kPartExtension);
+  absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(path, write);
+  for (absl::Duration waited; absl::IsAborted(part.status()) && waited < kTransferTimeout; waited += kLockPause) {
+    absl::SleepFor(kLockPause);
+    part = PartFile::Open(path, write);
+  }
+  if (!part.ok()) return WithRealPaths(part.status());
+  return part;
+}
+
+void KeptDirectory::RemoveAbandonedParts(const std::string& except) const {
+  for (const fs::path& entry : PathsIn(At(""))) {
+    if (entry.extension() != kPartExtension || entry.stem() == except) continue;
+    const absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(entry);
+    if (part.ok()) (*part)->Discard().IgnoreError();
+  }
+}
+
+absl::Status KeptDirectory::MarkAsOnlyStaged(const std::string& sha256) const {
+  const UniqueFd mark(open(At(sha256 + kStagedExtension).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  return mark.ok() ? absl::OkStatus() : DiskProblem("write in", path_, errno);
+}
+
+bool KeptDirectory::IsOnlyStaged(const std::string& sha256) const {
+  return access(At(sha256 + kStagedExtension).c_str(), F_OK) == 0;
+}
+
+void KeptDirectory::ClearOnlyStaged(const std::string& sha256) const { unlink(At(sha256 + kStagedExtension).c_str()); }
+
+void KeptDirectory::ClearOnlyStagedExcept(const std::set<std::string>& digests) const {
+  for (const fs::path& entry : PathsIn(At(""))) {
+    if (entry.extension() == kStagedExtension && !digests.contains(entry.stem())) unlink(entry.c_str());
+  }
+}
+
+void KeptDirectory::FillReserve() const {
+  mkdirat(fd(), kReserve, 0700);
+  for (int number = 0; number < kReserveFiles; ++number) {
+    const std::string path = At(absl::StrCat(kReserve, "/", number));
+    const UniqueFd file(open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+    if (!file.ok() || posix_fallocate(file.get(), 0, kReserveBytes / kReserveFiles) != 0) return;
+  }
+}
+
+void KeptDirectory::ReleaseReserveIfDiskIsFull() const {
+  struct statvfs about = {};
+  if (fstatvfs(fd(), &about) < 0) return;
+  const bool lacks_bytes = static_cast<uint64_t>(about.f_bavail) * about.f_frsize < kReserveBytes;
+  const bool lacks_inodes = about.f_files > 0 && about.f_favail < kReserveFiles;
+  if (!lacks_bytes && !lacks_inodes) return;
+  for (const fs::path& file : PathsIn(At(kReserve))) unlink(file.c_str());
+  // A journalling file system hands out freed blocks only after its next commit.
+  fsync(fd());
 }
 
 absl::Status KeptDirectory::CheckNotShared(const std::string& operation, const std::string& node) const {

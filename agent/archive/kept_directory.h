@@ -5,6 +5,8 @@
 #include <sys/types.h>
 
 #include <cstdint>
+#include <memory>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -12,6 +14,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "common/archive/part_file.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -35,10 +38,14 @@ absl::StatusOr<UniqueFd> OpenPrivateDirectory(int parent, const std::string& nam
 class KeptDirectory {
  public:
   static constexpr absl::Duration kLockTimeout = absl::Seconds(20);
+  // An action waits this long for another one that downloads or unpacks the same thing.
+  static constexpr absl::Duration kTransferTimeout = absl::Minutes(10);
 
   // `parent` is the open directory of `target`. Returns NotFound if there is no such directory and `create` is false.
   static absl::StatusOr<KeptDirectory> Open(const std::string& target, int parent, const std::string& releases,
                                             bool create);
+  // Opens a directory that exists, and to which only root can write. The store of a configuration is one.
+  static absl::StatusOr<KeptDirectory> OpenAt(const std::string& target, const std::string& path);
 
   int fd() const { return fd_.get(); }
   const std::string& path() const { return path_; }
@@ -48,9 +55,28 @@ class KeptDirectory {
   // Replaces such paths in a message with those that people know.
   absl::Status WithRealPaths(const absl::Status& status) const;
 
-  // Keeps other actions from switching or removing releases until this object is destroyed. Returns Aborted if another
-  // action holds the lock for all of `timeout`.
+  // Keeps other actions from switching or removing releases until Unlock is called or this object is destroyed.
+  // Returns Aborted if another action holds the lock for all of `timeout`.
   absl::Status Lock(absl::Duration timeout = kLockTimeout);
+  void Unlock() { lock_ = UniqueFd(); }
+  bool is_locked() const { return lock_.ok(); }
+  // Takes another lock in the same way, and holds it while the result is open.
+  absl::StatusOr<UniqueFd> LockFile(const std::string& name, absl::Duration timeout) const;
+
+  // Opens the file in which a download arrives, after waiting for another action that has it.
+  absl::StatusOr<std::unique_ptr<PartFile>> OpenPart(const std::string& sha256, const WriteCall& write) const;
+  // Removes the downloads that no action is working on.
+  void RemoveAbandonedParts(const std::string& except) const;
+
+  // A release that has never been in place is marked, so that it is removed before one that a rollback may need.
+  absl::Status MarkAsOnlyStaged(const std::string& sha256) const;
+  bool IsOnlyStaged(const std::string& sha256) const;
+  void ClearOnlyStaged(const std::string& sha256) const;
+  void ClearOnlyStagedExcept(const std::set<std::string>& digests) const;
+
+  // The reserve is a few files that give a switch the bytes and inodes that it needs on a full disk.
+  void FillReserve() const;
+  void ReleaseReserveIfDiskIsFull() const;
 
   // Returns FailedPrecondition if another node has staged here for the same operation, and so shares the directory.
   absl::Status CheckNotShared(const std::string& operation, const std::string& node) const;

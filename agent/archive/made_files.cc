@@ -54,9 +54,18 @@ bool IsMadeOf(const std::string& folder, const std::string& archive) {
          absl::StrContains(LettersAndDigits(folder), absl::StrCat("_", LettersAndDigits(archive), "_"));
 }
 
-absl::Status RemoveMadeFiles(const UnitState& unit, const std::string& archive) {
+absl::Status RemoveMadeFiles(const UnitState& unit, const std::vector<std::string>& archives) {
   const JettyLayout layout = LocateJetty({0, unit.working_directory, unit.environment, unit.exec_start});
   if (layout.base.empty()) return absl::OkStatus();
+  std::vector<std::string> made;
+  for (const std::filesystem::path& entry : PathsIn(layout.base + "/work")) {
+    const auto is_source = [&entry](const std::string& archive) {
+      return IsMadeOf(entry.filename().string(), archive);
+    };
+    if (std::none_of(archives.begin(), archives.end(), is_source)) continue;
+    for (const char* const part : {"webapp", "jsp"}) made.push_back((entry / part).string());
+  }
+  if (made.empty()) return absl::OkStatus();
   const absl::StatusOr<Credentials> user = CredentialsOf(unit.user, unit.group);
   if (!user.ok()) return user.status();
   std::vector<std::string> command = {"setpriv",
@@ -66,12 +75,7 @@ absl::Status RemoveMadeFiles(const UnitState& unit, const std::string& archive) 
                                       "rm",
                                       "-rf",
                                       "--"};
-  const std::size_t without_files = command.size();
-  for (const std::filesystem::path& entry : PathsIn(layout.base + "/work")) {
-    if (!IsMadeOf(entry.filename().string(), archive)) continue;
-    for (const char* const part : {"webapp", "jsp"}) command.push_back((entry / part).string());
-  }
-  if (command.size() == without_files) return absl::OkStatus();
+  command.insert(command.end(), made.begin(), made.end());
   const CommandOutput ran = RunCommand(command, kLongestRemoval);
   if (ran.status.ok() && ran.exit_code == 0) return absl::OkStatus();
   return absl::UnavailableError(

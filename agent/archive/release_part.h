@@ -1,4 +1,5 @@
-// One part of a release on this node: a file, a tree or a configuration, each with its own way to be put in place.
+// One part of a release on this node: a file, a tree or a configuration. Staging, dropping, pruning and switching are
+// the same for all of them (archive_acts.h), and this interface has what differs.
 #ifndef JETTYFLEET_AGENT_ARCHIVE_RELEASE_PART_H_
 #define JETTYFLEET_AGENT_ARCHIVE_RELEASE_PART_H_
 
@@ -8,8 +9,9 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "agent/archive/kept_directory.h"
 #include "agent/archive/unpack.h"
-#include "agent/configuration/deployed_configuration.h"
+#include "agent/inspect/unit/unit_reader.h"
 #include "common/archive/part_file.h"
 #include "proto/action.pb.h"
 
@@ -24,64 +26,84 @@ struct StagerPlaces {
   std::vector<std::string> archives_below;       // agent.conf
   std::string releases = "/var/lib/jettyfleet-releases";
   absl::StatusOr<std::string> (*unpack)(int archive, int directory) = UnpackWithoutRoot;
+  UnitState (*read_unit)(const std::string& unit) = ReadUnit;
 };
 
-// Owned by one act; one thread. Messages are one line.
+// Names the release that is to be staged, dropped or put in place.
+struct PartRequest {
+  std::string target;
+  v1::ReleaseKind kind = v1::RELEASE_KIND_FILE;
+  std::string sha256;
+  // The unit is empty if the action names none.
+  v1::ConfigurationPlace place;
+  v1::TreeRules tree_rules;
+};
+
+// Returns true if the node has to have the release from an earlier time, as in a rollback. Such an action removes
+// nothing, and has to work on a full disk.
+inline bool IsForKeptRelease(const v1::StageArchive& act) { return act.size() == 0; }
+
+// One action owns the object, and uses it on one thread. Messages are one line.
 class ReleasePart {
  public:
+  // A damaged release is fetched again if the coordinator still has it.
+  enum class Availability { kReady, kMissing, kDamaged };
+
   virtual ~ReleasePart() = default;
 
-  // Held from then on against others that switch.
+  // Returns null if nothing has ever been staged for the target, and OpenPart was told to create nothing.
+  virtual KeptDirectory* kept() = 0;
+  // Takes the lock of the kept directory, and looks again at what is in place.
   virtual absl::Status Lock() = 0;
-  // Whether it may be put in place here, as this node's own settings are now.
-  virtual absl::Status CheckAllowed() = 0;
-  // Read from the disk. Empty: nothing is there.
+  // Reads the digest from the disk. It is empty if nothing is there.
   virtual absl::StatusOr<std::string> HashInPlace() = 0;
-  // Everything up to Put; what is in place is kept. The message says what is missing.
+
+  // Staging calls these three in order, and Install only if the release is not ready. With `only_compare` they change
+  // no release. Verify is called with the lock held, and the other two without.
+  virtual absl::StatusOr<Availability> Verify(const v1::StageArchive& act) = 0;
+  virtual absl::Status Install(PartFile& archive) = 0;
+  virtual v1::ActionResult FinishStaging(const v1::StageArchive& act) = 0;
+
+  // A tree that an earlier version has unpacked has no record. Staging fetches the archives that the first function
+  // names, and passes them to the second, without the lock.
+  virtual std::vector<std::string> ReleasesWithoutRecord(const v1::StageArchive& /*act*/) { return {}; }
+  virtual absl::Status RecordRelease(const std::string& /*sha256*/, PartFile& /*archive*/) { return absl::OkStatus(); }
+
+  // These three need the lock. The list has the digests of what jettyfleet may remove, which is neither the requested
+  // release nor the one in place. The one that was used last comes first.
+  virtual absl::StatusOr<std::vector<std::string>> OtherReleases() = 0;
+  virtual absl::Status Remove(const std::string& sha256) = 0;
+  // Completes the removals that were begun by this action or an earlier one. Each line names something that stays.
+  virtual std::vector<std::string> FinishRemovals() { return {}; }
+
+  // A switch calls the rest with the lock held.
+  virtual absl::Status CheckAllowed() { return absl::OkStatus(); }
+  // Does everything up to Put, and keeps what is in place.
   virtual absl::Status Prepare(const std::string& in_place) = 0;
   virtual void Abandon() = 0;
-  // Of a WAR: the file name that Jetty knows it by. Empty for anything else.
-  virtual std::string NameForJetty() const = 0;
+  // After Prepare, returns the names of the files and directories from which Jetty may have deployed an application.
+  virtual std::vector<std::string> NamesForJetty() const { return {}; }
   // May be repeated after it was interrupted.
   virtual absl::Status Put(const std::string& in_place) = 0;
-  // Whether it takes one rename, and a power cut leaves it old or new.
-  virtual bool is_atomic() const = 0;
+  // Returns true if Put takes one rename, so that a power cut leaves the old release or the new one.
+  virtual bool IsAtomic() { return true; }
+
+  // The action's answer gets these lines.
+  const std::vector<std::string>& remarks() const { return remarks_; }
+
+ protected:
+  std::vector<std::string> remarks_;
 };
 
-// `sha256` is what is to be in place. `place`: of a configuration. FailedPrecondition or NotFound: it cannot be
-// reached.
-absl::StatusOr<std::unique_ptr<ReleasePart>> OpenPart(const std::string& target, v1::ReleaseKind kind,
-                                                      const std::string& sha256, const v1::ConfigurationPlace& place,
-                                                      const StagerPlaces& places, const WriteCall& write);
+// Returns FailedPrecondition or NotFound if the target cannot be reached.
+absl::StatusOr<std::unique_ptr<ReleasePart>> OpenPart(const PartRequest& request, const StagerPlaces& places,
+                                                      const WriteCall& write, bool create);
 
-// A change of several files that may be interrupted: what is left of it is done before the unit starts again, whoever
-// starts it.
+// Returns the parts of a switch in their order.
+std::vector<PartRequest> PartsOfSwitch(const v1::SwitchArchive& act);
 
-// STATE_DIR/switch/UNIT.json, durable, and with it a drop-in that has the unit need jettyfleet-settle.service, which
-// runs `jettyfleet-stager settle`. Both outlive every process and a power cut. One thread.
-class PendingSwitch {
- public:
-  // `reload` has systemd read its units again.
-  PendingSwitch(const StagerPlaces& places, std::string unit, absl::Status (*reload)());
-
-  // Before the first file changes. On error nothing is armed.
-  absl::Status Arm(const v1::SwitchArchive& act) const;
-  // Once the last one has, or where nothing was changed.
-  absl::Status Disarm() const;
-
- private:
-  absl::Status RemoveDropIn() const;
-
-  const std::string record_;
-  const std::string drop_in_;
-  absl::Status (*const reload_)();
-};
-
-// What was interrupted on this node, by its record.
-absl::StatusOr<std::vector<v1::SwitchArchive>> PendingSwitches(const StagerPlaces& places);
-
-// Completes them all. An error: files are neither all old nor all new, and their unit must not start.
-absl::Status Settle(const StagerPlaces& places, absl::Status (*reload)() = ReloadUnits);
+// Returns the refusal of a release that cannot be fetched, and that this node does not have.
+v1::ActionResult NoLongerKept(const v1::StageArchive& act);
 
 }  // namespace jettyfleet
 

@@ -82,6 +82,7 @@ v1::ActionResult Stage(const v1::StageArchive& act, const Source& source) {
       return Refused(allowed);
     }
   }
+  if (source.coordinators.empty()) return Refused("no coordinator is known; give --coordinator");
   const auto credentials = PeerCredentials(TlsFilesIn(source.pki));
   if (!credentials.ok()) return Refused(credentials.status().message());
   std::vector<std::unique_ptr<Fetcher::Stub>> stubs;
@@ -94,10 +95,28 @@ v1::ActionResult Stage(const v1::StageArchive& act, const Source& source) {
   if (setpriority(PRIO_PROCESS, 0, kNiceness) < 0) return Refused("cannot lower the process priority");
   Fetcher fetcher(std::move(stubs), SystemClock(), [](absl::Duration pause) { absl::SleepFor(pause); },
                   {.bytes_per_second = act.bytes_per_second()});
-  if (IsConfigurationPart(act)) return StageConfiguration(act, fetcher, source.places);
   char node[HOST_NAME_MAX + 1] = {};
   gethostname(node, HOST_NAME_MAX);
   return StageArchive(act, fetcher, SystemWrite(), {source.operation, node}, source.places);
+}
+
+v1::ActionResult Run(const v1::Action& action, Source source) {
+  std::signal(SIGPIPE, SIG_IGN);
+  PrepareForGrpc();
+  source.operation = action.operation_id();
+  if (action.has_stage_archive()) return Stage(action.stage_archive(), source);
+  if (action.has_drop_staged()) return DropStaged(action.drop_staged(), source.places);
+  if (!action.has_switch_archive()) return Refused("the action is not about an archive");
+  return SwitchArchive(
+      action.switch_archive(), [](const std::string& name) { return ReadUnitState(name); }, SystemClock(),
+      SystemWrite(), source.places);
+}
+
+v1::Action ActionIn(const std::string& json) {
+  v1::Action action;
+  const google::protobuf::util::Status parsed = google::protobuf::util::JsonStringToMessage(json, &action);
+  if (!parsed.ok()) throw CLI::ValidationError("--action", std::string(parsed.message()));
+  return action;
 }
 
 v1::ReleaseKind KindIn(const std::string& name) {
@@ -145,6 +164,7 @@ int main(int argc, char** argv) {
   source.places.program = "/proc/self/exe";
   v1::ConfigurationPlace place;
   Preview preview;
+  v1::Action action;
   v1::StageArchive stage;
   v1::DropStaged drop;
   v1::SwitchArchive change;
@@ -159,6 +179,20 @@ int main(int argc, char** argv) {
   CLI::App app("jettyfleet's stager: fetches and deploys archives for the agent");
   app.set_version_flag("--version", kVersion);
   app.require_subcommand(1);
+  CLI::App* const running = app.add_subcommand("run", "stage, drop or deploy an archive, as a message says");
+  running
+      ->add_option_function<std::string>(
+          "--action", [&action](const std::string& json) { action = ActionIn(json); }, "a jettyfleet.v1.Action as JSON")
+      ->required();
+  running->add_option("--coordinator", source.coordinators, "HOST:PORT; several are tried in order");
+  running->add_option("--pki", source.pki, "directory with ca.pem, cert.pem and key.pem");
+  running->add_option("--state", source.places.state_dir, "the agent's state directory");
+  running->add_option("--releases", source.places.releases, "where releases are kept");
+  running->add_option("--archives-below", source.places.archives_below,
+                      "path (including subdirectories) where releases may be deployed");
+  running->add_option("--configuration-below", source.places.configuration_below,
+                      "directory in which a rollout may also change files that root executes");
+  // Agents of earlier versions use the next three commands, which have the fields of the message as flags.
   const auto configures = [&](CLI::App* command) {
     command->add_option("--state", source.places.state_dir, "the agent's state directory");
     command->add_option("--place-unit", *place.mutable_unit(),
@@ -182,8 +216,8 @@ int main(int argc, char** argv) {
   staging->add_option("--keep", keep, "number of versions to keep besides the deployed and staged ones");
   staging->add_option("--coordinator", source.coordinators, "HOST:PORT; several are tried in order")->required();
   staging->add_option("--pki", source.pki, "directory with ca.pem, cert.pem and key.pem");
-  staging->add_flag_callback("--only-compare", [&stage] { stage.set_only_compare(true); },
-                             "only show what a configuration would change");
+  staging->add_flag_callback(
+      "--only-compare", [&stage] { stage.set_only_compare(true); }, "only show what would change");
   staging->add_option("--operation", source.operation, "operation that the archive is staged for");
   staging->add_option("--archives-below", source.places.archives_below,
                       "path (including subdirectories) where releases may be deployed");
@@ -226,8 +260,6 @@ int main(int argc, char** argv) {
   }
   if (settling->parsed()) return SettleAll(source.places);
 
-  std::signal(SIGPIPE, SIG_IGN);
-  PrepareForGrpc();
   if (staging->parsed()) {
     stage.set_target(target);
     stage.set_kind(kind);
@@ -236,20 +268,20 @@ int main(int argc, char** argv) {
     stage.set_bytes_per_second(rate);
     stage.set_keep(keep);
     *stage.mutable_place() = place;
-    return Print(Stage(stage, source));
-  }
-  if (dropping->parsed()) {
+    *action.mutable_stage_archive() = stage;
+    action.set_operation_id(source.operation);
+  } else if (dropping->parsed()) {
     drop.set_target(target);
     drop.set_kind(kind);
     drop.set_sha256(sha256);
-    return Print(DropStaged(drop, source.places));
+    *action.mutable_drop_staged() = drop;
+  } else if (switching->parsed()) {
+    change.set_target(target);
+    change.set_kind(kind);
+    change.set_sha256(sha256);
+    *change.mutable_before() = ToProto(absl::FromUnixMicros(before_us));
+    *change.mutable_place() = place;
+    *action.mutable_switch_archive() = change;
   }
-  change.set_target(target);
-  change.set_kind(kind);
-  change.set_sha256(sha256);
-  *change.mutable_before() = ToProto(absl::FromUnixMicros(before_us));
-  *change.mutable_place() = place;
-  return Print(SwitchArchive(
-      change, [](const std::string& name) { return ReadUnitState(name); }, SystemClock(), SystemWrite(),
-      source.places));
+  return Print(Run(action, source));
 }

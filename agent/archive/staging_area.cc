@@ -3,13 +3,13 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
+#include <functional>
+#include <set>
 #include <system_error>
 #include <tuple>
-#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -124,19 +124,13 @@ std::string StagingArea::NameForJetty() const {
   return error || is_digest || !absl::EndsWithIgnoreCase(file, kSuffix) ? name_ : file;
 }
 
-absl::StatusOr<std::unique_ptr<PartFile>> StagingArea::OpenPart(const std::string& sha256, WriteCall write) const {
-  absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(At(sha256 + kPartSuffix), std::move(write));
-  if (!part.ok()) return Told(part.status());
-  return part;
-}
-
 absl::Status StagingArea::Publish(PartFile& part, const std::string& sha256) {
-  const absl::StatusOr<FileDress> dress = deployed_.Dress();
-  if (!dress.ok())
-    return absl::UnavailableError(absl::StrCat("cannot access ", target_, ": ", dress.status().message()));
+  const absl::StatusOr<FileAttributes> wanted = deployed_.WantedAttributes();
+  if (!wanted.ok())
+    return absl::UnavailableError(absl::StrCat("cannot access ", target_, ": ", wanted.status().message()));
   // First its name: a part that a crash left as somebody else's could be held locked by them.
   if (absl::Status published = part.PublishAs(At(StagedName(sha256))); !published.ok()) return Told(published);
-  int error = PutOn(*dress, part.fd());
+  int error = SetFileAttributes(part.fd(), *wanted);
   if (error == 0 && fsync(part.fd()) < 0) error = errno;
   if (error != 0) return Problem("set owner and mode of", StagedName(sha256), error);
   memory_->Know(part.fd(), sha256);
@@ -163,13 +157,14 @@ absl::Status StagingArea::MakeReady(const std::string& sha256, const WriteCall& 
     KnowStill(sha256, about);
     if (fstat(staged->get(), &about) < 0) return Problem("access", StagedName(sha256), errno);
   }
-  const absl::StatusOr<FileDress> wanted = deployed_.Dress();
-  const absl::StatusOr<FileDress> dress = DressOf(staged->get());
-  if (!wanted.ok() || !dress.ok()) {
-    return absl::UnavailableError(
-        absl::StrCat("cannot read the owner of ", target_, ": ", (wanted.ok() ? dress : wanted).status().message()));
+  const absl::StatusOr<FileAttributes> wanted = deployed_.WantedAttributes();
+  absl::StatusOr<FileAttributes> present = ReadFileAttributes(staged->get());
+  if (!wanted.ok() || !present.ok()) {
+    return absl::UnavailableError(absl::StrCat("cannot read the owner of ", target_, ": ",
+                                               (wanted.ok() ? present.status() : wanted.status()).message()));
   }
-  if (about.st_nlink == 1 && wanted->IsMetBy(*dress)) return absl::OkStatus();
+  if (wanted->selinux_context.empty()) present->selinux_context.clear();
+  if (about.st_nlink == 1 && *present == *wanted) return absl::OkStatus();
   // Version 0.1 gave what was in place a second name here, whatever that was.
   const absl::StatusOr<UniqueFd> read =
       OpenAgainFor(deployed_.others(), staged->get(), absl::StrCat("the kept archive ", sha256));
@@ -185,8 +180,8 @@ absl::Status StagingArea::Copy(int from, const std::string& sha256, const WriteC
   struct stat before;
   struct stat after;
   if (fstat(from, &before) < 0) return Problem("copy to", StagedName(sha256), errno);
-  const absl::StatusOr<std::unique_ptr<PartFile>> part = OpenPart(sha256, write);
-  if (!part.ok()) return part.status();
+  const absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(At(sha256 + kPartSuffix), write);
+  if (!part.ok()) return Told(part.status());
   absl::Status copied = Fill(**part, from, static_cast<uint64_t>(before.st_size));
   if (copied.ok()) {
     // Its digest was found before the copy began.
@@ -270,39 +265,21 @@ absl::Status StagingArea::DoSwitch(const std::string& sha256, const std::string&
 absl::Status StagingArea::RemoveStaged(const std::string& sha256) const {
   std::error_code error;
   if (std::filesystem::remove_all(At(sha256), error); error) return Problem("remove", sha256, error.value());
-  if (absl::Status removed = RemoveFile(At(StagedName(sha256))); !removed.ok()) return Told(removed);
-  return Told(RemoveFile(At(sha256 + kPartSuffix)));
+  return Told(RemoveFile(At(StagedName(sha256))));
 }
 
-absl::Status StagingArea::Prune(const std::string& sha256, const std::string& in_place, std::size_t keep) const {
+std::vector<std::string> StagingArea::ListStaged() const {
   // They are ordered by when their name or place changed last, and then by when they were deployed.
-  std::vector<std::tuple<absl::Time, absl::Time, std::string>> others;
-  std::error_code error;
-  for (const std::filesystem::path& entry : PathsIn(DescriptorPath(kept_->fd()), &error)) {
-    const std::string name = entry.filename().string();
-    if (absl::EndsWith(name, kPartSuffix)) {
-      if (absl::Status removed = RemoveLeftPart(name); !removed.ok()) return removed;
-    }
-    const std::string digest = entry.stem().string();
-    if (name != StagedName(digest)) continue;
-    struct stat about;
-    if (!IsSha256Hex(digest) || digest == sha256 || digest == in_place) continue;
-    if (fstatat(kept_->fd(), name.c_str(), &about, AT_SYMLINK_NOFOLLOW) < 0) continue;
-    others.emplace_back(absl::TimeFromTimespec(about.st_ctim), absl::TimeFromTimespec(about.st_mtim), digest);
+  std::set<std::tuple<absl::Time, absl::Time, std::string>, std::greater<>> by_time;
+  for (const std::filesystem::path& entry : PathsIn(At(""))) {
+    const std::string digest = entry.stem();
+    struct stat about = {};
+    if (!IsSha256Hex(digest) || entry.filename() != StagedName(digest) || lstat(entry.c_str(), &about) < 0) continue;
+    by_time.emplace(absl::TimeFromTimespec(about.st_ctim), absl::TimeFromTimespec(about.st_mtim), digest);
   }
-  if (error) return Problem("list", "", error.value());
-  std::sort(others.rbegin(), others.rend());
-  for (std::size_t i = keep; i < others.size(); ++i) {
-    if (absl::Status removed = RemoveStaged(std::get<std::string>(others[i])); !removed.ok()) return removed;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status StagingArea::RemoveLeftPart(const std::string& name) const {
-  const absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(At(name));
-  // Somebody is fetching it.
-  if (absl::IsAborted(part.status())) return absl::OkStatus();
-  return Told(part.ok() ? (*part)->Discard() : part.status());
+  std::vector<std::string> digests;
+  for (const auto& [changed, modified, digest] : by_time) digests.push_back(digest);
+  return digests;
 }
 
 absl::Status StagingArea::Lock(absl::Duration patience) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -17,6 +18,7 @@
 #include "absl/time/time.h"
 #include "agent/archive/kept_directory.h"
 #include "agent/guarded/credentials.h"
+#include "agent/guarded/file_attributes.h"
 #include "agent/guarded/guarded_path.h"
 #include "agent/inspect/digest/digest_cache.h"
 #include "common/archive/part_file.h"
@@ -49,7 +51,7 @@ class DeployedArchive {
   const struct stat& about_link() const { return about_link_; }
   bool Is(const struct stat& other) const;
   // For what comes in its place. The first one: as whoever owns the directory, for all to read.
-  absl::StatusOr<FileDress> Dress() const;
+  absl::StatusOr<FileAttributes> WantedAttributes() const;
 
  private:
   DeployedArchive(std::string target, GuardedDirectory directory)
@@ -105,7 +107,7 @@ class StagingArea {
   absl::Status Told(const absl::Status& status) const { return kept_->WithRealPaths(status); }
 
   bool has_directory() const { return kept_.has_value(); }
-  const KeptDirectory& kept() const { return *kept_; }
+  KeptDirectory& kept() { return *kept_; }
 
   // Of what is in place; empty: nothing is. Read only where it has changed since it was.
   absl::StatusOr<std::string> HashInPlace();
@@ -117,9 +119,7 @@ class StagingArea {
   // The file name that Jetty takes the application's name from, with links followed. It is empty unless it is a WAR.
   std::string NameForJetty() const;
 
-  // Aborted: another fetch of the same content is under way.
-  absl::StatusOr<std::unique_ptr<PartFile>> OpenPart(const std::string& sha256, WriteCall write) const;
-  // Gives a verified part its name, with owner, mode and SELinux context of what is in place.
+  // Gives a verified part its name, with the attributes of what is in place.
   absl::Status Publish(PartFile& part, const std::string& sha256);
   // Keeps a copy of what is in place, whose digest this is, unless it is there.
   absl::Status KeepInPlace(const std::string& sha256, const WriteCall& write);
@@ -133,9 +133,8 @@ class StagingArea {
   absl::Status DoSwitch(const std::string& sha256, const std::string& previous);
 
   absl::Status RemoveStaged(const std::string& sha256) const;
-  // Removes all but `sha256`, what is in place, whose digest `in_place` is, and the `keep` that were staged or put away
-  // last; also what broken fetches have left.
-  absl::Status Prune(const std::string& sha256, const std::string& in_place, std::size_t keep) const;
+  // Returns the digests of the kept versions. The one that was last staged, put in place or replaced comes first.
+  std::vector<std::string> ListStaged() const;
 
   // Against others that switch or clear up; held until the area is gone. What is fetched needs it at the end only.
   // Looks anew at what is in place: until now another may have switched. Aborted: another act went on for `patience`.
@@ -154,7 +153,6 @@ class StagingArea {
   absl::Status Fill(PartFile& part, int from, uint64_t size) const;
   // After names and times of a staged file have changed: its content has not.
   void KnowStill(const std::string& sha256, const struct stat& before);
-  absl::Status RemoveLeftPart(const std::string& name) const;
   absl::StatusOr<UniqueFd> OpenStaged(const std::string& sha256) const;
   // What it is reached by, and what it is called in messages.
   std::string At(absl::string_view name) const;

@@ -7,6 +7,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
 #include <cstdint>
@@ -31,6 +32,8 @@ namespace jettyfleet {
 namespace {
 
 constexpr uid_t kNobody = 65534;
+constexpr uint64_t kKeepFreeInodes = 2000;
+constexpr int kExitDiskFull = 3;
 constexpr rlim_t kMaxUnpackMemory = 512 << 20;
 constexpr absl::Duration kUnpackTimeout = absl::Hours(1);
 
@@ -40,7 +43,8 @@ class DirectoryWriter final : public TreeSink {
 
   absl::Status Add(const ArchiveMember& member) override {
     path_ = member.path;
-    if (absl::Status room = CheckRoom(member.size); !room.ok()) return room;
+    has_hole_ = false;
+    if (absl::Status room = CheckRoom(0); !room.ok()) return room;
     return Result(Create(member) ? 0 : errno);
   }
 
@@ -49,8 +53,14 @@ class DirectoryWriter final : public TreeSink {
     return Result(WriteAll(file_.get(), content));
   }
 
+  absl::Status AppendHole(uint64_t bytes) override {
+    has_hole_ = true;
+    return Result(lseek(file_.get(), static_cast<off_t>(bytes), SEEK_CUR) < 0 ? errno : 0);
+  }
+
   // A file keeps its time, so that all nodes send the same Last-Modified for it.
   absl::Status FinishFile(const ArchiveMember& member) override {
+    if (has_hole_ && ftruncate(file_.get(), static_cast<off_t>(member.size)) < 0) return Result(errno);
     const timespec times[] = {{0, UTIME_OMIT}, {member.modified, 0}};
     const bool done = fchmod(file_.get(), (member.mode & 0755) | 0400) == 0 && futimens(file_.get(), times) == 0;
     return Result(done ? 0 : errno);
@@ -76,6 +86,10 @@ class DirectoryWriter final : public TreeSink {
   absl::Status CheckRoom(uint64_t bytes) const {
     struct statvfs about = {};
     if (fstatvfs(directory_, &about) < 0) return Result(errno);
+    // A file system that creates inodes on demand reports none.
+    if (about.f_favail < std::min<uint64_t>(kKeepFreeInodes, about.f_files / 10)) {
+      return absl::ResourceExhaustedError("the disk has too few free inodes; remove files that are no longer needed");
+    }
     return Result(static_cast<uint64_t>(about.f_bavail) * about.f_frsize >= bytes + kKeepFreeBytes ? 0 : ENOSPC);
   }
 
@@ -86,6 +100,7 @@ class DirectoryWriter final : public TreeSink {
   const int directory_;
   std::string path_;
   UniqueFd file_;
+  bool has_hole_ = false;
 };
 
 absl::StatusOr<std::string> WriteTree(ArchiveReader& reader, int directory) {
@@ -132,6 +147,7 @@ absl::StatusOr<std::string> UnpackWithoutRoot(int archive, int directory) {
   const CommandOutput ran =
       RunCommand({"/proc/self/exe", "unpack", path_of(archive), path_of(directory)}, kUnpackTimeout);
   if (!ran.status.ok()) return ran.status;
+  if (ran.exit_code == kExitDiskFull) return absl::ResourceExhaustedError(OneLine(ran.err));
   if (ran.exit_code != 0) return absl::FailedPreconditionError(OneLine(ran.err));
   const bool is_name =
       !ran.out.empty() && ran.out != ".." && !absl::StrContains(ran.out, '/') && !absl::StrContains(ran.out, '\0');
@@ -143,7 +159,7 @@ int RunUnpackCommand(const std::string& archive, const std::string& directory) {
   const absl::StatusOr<std::string> top = UnpackConfined(archive, directory);
   if (!top.ok()) {
     std::cerr << top.status().message();
-    return 1;
+    return absl::IsResourceExhausted(top.status()) ? kExitDiskFull : 1;
   }
   std::cout << *top << std::flush;
   return std::cout.good() ? 0 : 1;

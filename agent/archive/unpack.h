@@ -11,6 +11,7 @@ namespace jettyfleet {
 
 // Unpacks `archive` into the empty `directory` with the rights of this process. Nothing gets a setuid bit, or becomes
 // writable for other users. Returns the name of the directory in it that is the tree, or "." for all of it.
+// ResourceExhausted means that too few bytes or inodes would stay free.
 absl::StatusOr<std::string> UnpackHere(int archive, int directory);
 
 // Does the same through `jettyfleet-stager unpack`. No other user must be able to reach `directory`.

@@ -1,5 +1,4 @@
 #include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,13 +7,16 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <functional>
+#include <set>
 #include <system_error>
 #include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/time/clock.h"
+#include "absl/time/time.h"
 #include "agent/configuration/deployed_configuration.h"
+#include "agent/guarded/file_attributes.h"
 #include "agent/json_file.h"
 #include "common/archive/archive_content.h"
 #include "common/configuration/configuration_set.h"
@@ -26,9 +28,6 @@ namespace jettyfleet {
 namespace {
 
 constexpr char kSuffix[] = ".set";
-constexpr char kPartSuffix[] = ".part";
-constexpr absl::Duration kPatience = absl::Seconds(20);
-constexpr absl::Duration kPause = absl::Milliseconds(20);
 
 // `x.ini.jettyfleet-next` is no ini file to Jetty; `.x.ini` would be one.
 constexpr char kNext[] = ".jettyfleet-next";
@@ -38,6 +37,19 @@ std::string NameOf(const std::string& path) { return path.substr(path.rfind('/')
 std::string ParentOf(const std::string& path) {
   const std::string::size_type slash = path.rfind('/');
   return slash == std::string::npos ? "" : path.substr(0, slash);
+}
+
+// Gives `next` the ACL of the file that it will replace. Without it, the file's group would get the rights of the ACL's
+// mask. Returns 0 or an errno.
+int CopyAcl(const GuardedDirectory& folder, const std::string& replaced, int next) {
+  const absl::StatusOr<UniqueFd> file = OpenGuardedFile(folder, replaced);
+  const std::string acl = file.ok() ? ReadFileAttributes(file->get()).value_or(FileAttributes()).acl : "";
+  if (acl.empty()) return 0;
+  const absl::StatusOr<FileAttributes> present = ReadFileAttributes(next);
+  if (!present.ok()) return EIO;
+  FileAttributes wanted = *present;
+  wanted.acl = acl;
+  return ChangeFileAttributes(next, *present, wanted);
 }
 
 }  // namespace
@@ -72,16 +84,6 @@ absl::StatusOr<std::string> ConfigurationStore::Keep(const v1::ConfigurationSet&
   return sha256;
 }
 
-absl::StatusOr<std::unique_ptr<PartFile>> ConfigurationStore::OpenPart(const std::string& sha256) const {
-  const std::string path = absl::StrCat(folder_, "/", sha256, kPartSuffix);
-  absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(path);
-  for (absl::Duration waited; absl::IsAborted(part.status()) && waited < kPatience; waited += kPause) {
-    absl::SleepFor(kPause);
-    part = PartFile::Open(path);
-  }
-  return part;
-}
-
 absl::Status ConfigurationStore::Publish(PartFile& part, const std::string& sha256) const {
   const absl::StatusOr<std::string> content = ReadAt(part.fd(), part.path(), 0, part.size());
   if (!content.ok()) return content.status();
@@ -102,46 +104,19 @@ absl::Status ConfigurationStore::SetLedger(v1::ConfigurationLedger ledger) const
   return WriteJsonFile(absl::StrCat(folder_, "/ledger.json"), ledger);
 }
 
-absl::Status ConfigurationStore::Remove(const std::string& sha256) const {
-  if (absl::Status removed = RemoveFile(PathOf(sha256)); !removed.ok()) return removed;
-  return RemoveFile(absl::StrCat(folder_, "/", sha256, kPartSuffix));
-}
+absl::Status ConfigurationStore::Remove(const std::string& sha256) const { return RemoveFile(PathOf(sha256)); }
 
-absl::Status ConfigurationStore::Prune(const std::string& sha256, const std::string& in_place, std::size_t keep) const {
-  std::vector<std::pair<std::filesystem::file_time_type, std::string>> others;
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(folder_, error), end; !error && entry != end; entry.increment(error)) {
-    const std::string name = entry->path().filename().string();
-    if (!absl::EndsWith(name, kSuffix)) continue;
-    const std::string digest = name.substr(0, name.size() - std::strlen(kSuffix));
-    if (!IsSha256Hex(digest) || digest == sha256 || digest == in_place) continue;
-    std::error_code gone;
-    const auto written = entry->last_write_time(gone);
-    if (!gone) others.emplace_back(written, digest);
+std::vector<std::string> ConfigurationStore::List() const {
+  std::set<std::pair<absl::Time, std::string>, std::greater<>> by_time;
+  for (const std::filesystem::path& entry : PathsIn(folder_)) {
+    struct stat about = {};
+    if (entry.extension() != kSuffix || !IsSha256Hex(entry.stem().string()) || stat(entry.c_str(), &about) < 0)
+      continue;
+    by_time.emplace(absl::TimeFromTimespec(about.st_mtim), entry.stem());
   }
-  if (error) return absl::UnavailableError(absl::StrCat("cannot list ", folder_, ": ", error.message()));
-  std::sort(others.rbegin(), others.rend());
-  for (std::size_t i = keep; i < others.size(); ++i) {
-    if (absl::Status removed = Remove(others[i].second); !removed.ok()) return removed;
-  }
-  return absl::OkStatus();
-}
-
-absl::Status ConfigurationStore::Lock() {
-  if (lock_.ok()) return absl::OkStatus();
-  const std::string path = absl::StrCat(folder_, "/lock");
-  UniqueFd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
-  if (!lock.ok()) return DiskProblem("open", path, errno);
-  for (absl::Duration waited; flock(lock.get(), LOCK_EX | LOCK_NB) < 0; waited += kPause) {
-    if (errno != EWOULDBLOCK && errno != EINTR) return DiskProblem("lock", path, errno);
-    if (waited >= kPatience) {
-      return absl::AbortedError(absl::StrCat("another action on ", target_, " has been running for ",
-                                             absl::FormatDuration(kPatience), "; try again when it has finished"));
-    }
-    absl::SleepFor(kPause);
-  }
-  lock_ = std::move(lock);
-  return absl::OkStatus();
+  std::vector<std::string> digests;
+  for (const auto& [kept_at, digest] : by_time) digests.push_back(digest);
+  return digests;
 }
 
 std::string ConfigurationTree::PathOf(absl::string_view path) const {
@@ -227,6 +202,7 @@ absl::Status ConfigurationTree::PrepareNext(const std::string& path, absl::strin
   if (!file.ok()) return Problem("write a temporary file for", path, errno);
   int error = WriteAndSync(file.get(), content);
   if (error == 0) error = PutOn(dress, file.get());
+  if (error == 0) error = CopyAcl(*folder, PathOf(path), file.get());
   if (error == 0 && (fsync(file.get()) < 0 || fsync(folder->fd.get()) < 0)) error = errno;
   if (error == 0) return absl::OkStatus();
   unlinkat(folder->fd.get(), next.c_str(), 0);

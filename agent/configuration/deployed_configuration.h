@@ -3,7 +3,6 @@
 #define JETTYFLEET_AGENT_CONFIGURATION_DEPLOYED_CONFIGURATION_H_
 
 #include <cstddef>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -31,14 +30,13 @@ class ConfigurationStore {
   static absl::StatusOr<ConfigurationStore> Open(const std::string& state_dir, const std::string& target);
 
   const std::string& target() const { return target_; }
+  const std::string& folder() const { return folder_; }
 
   // NotFound: it is not here, or was damaged and has been removed.
   absl::StatusOr<v1::ConfigurationSet> Read(const std::string& sha256) const;
   // Keeps it, and returns its digest.
   absl::StatusOr<std::string> Keep(const v1::ConfigurationSet& set) const;
 
-  // For a fetch; waits for another one of the same content. Aborted: that takes too long.
-  absl::StatusOr<std::unique_ptr<PartFile>> OpenPart(const std::string& sha256) const;
   // The one way in for content from elsewhere. InvalidArgument: it is none that may be pushed.
   absl::Status Publish(PartFile& part, const std::string& sha256) const;
 
@@ -47,11 +45,8 @@ class ConfigurationStore {
   absl::Status SetLedger(v1::ConfigurationLedger ledger) const;
 
   absl::Status Remove(const std::string& sha256) const;
-  // All but these two, and the `keep` that were kept last.
-  absl::Status Prune(const std::string& sha256, const std::string& in_place, std::size_t keep) const;
-
-  // Against others that switch; held until this is gone. Aborted: another act has it.
-  absl::Status Lock();
+  // Returns the digests of the versions. The one that was kept last comes first.
+  std::vector<std::string> List() const;
 
  private:
   ConfigurationStore(std::string folder, std::string target) : folder_(std::move(folder)), target_(std::move(target)) {}
@@ -60,7 +55,6 @@ class ConfigurationStore {
 
   std::string folder_;
   std::string target_;
-  UniqueFd lock_;
 };
 
 // The files of a configuration where Jetty reads them.

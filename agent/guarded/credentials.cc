@@ -143,11 +143,6 @@ FileRights::~FileRights() {
   if (!SetUser(geteuid()) || !SetGroup(getegid()) || !SetGroups(groups_)) std::abort();
 }
 
-bool FileDress::IsMetBy(const FileDress& other) const {
-  return user == other.user && group == other.group && mode == other.mode &&
-         (context.empty() || context == other.context);
-}
-
 absl::StatusOr<FileDress> DressOf(int fd) {
   struct stat about;
   if (fstat(fd, &about) < 0) return absl::UnavailableError(std::strerror(errno));

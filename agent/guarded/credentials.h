@@ -48,16 +48,13 @@ class FileRights {
   absl::Status status_;
 };
 
-// Who may do what with a file: what a new archive takes over from the one before it.
+// Who may do what with a file: what a new file of a configuration takes over from the one before it.
 
 struct FileDress {
   uid_t user = 0;
   gid_t group = 0;
   mode_t mode = 0;      // of 0777
   std::string context;  // SELinux's; empty: whichever it is
-
-  // Whether a file that is dressed like `other` may stay as it is.
-  bool IsMetBy(const FileDress& other) const;
 };
 
 // Unavailable, with errno's words alone.

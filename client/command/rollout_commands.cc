@@ -12,10 +12,8 @@
 namespace jettyfleet {
 namespace {
 
-// Each node's program may first bring its lists of packages up to date, which the coordinator waits for.
-constexpr absl::Duration kOfTask = absl::Minutes(11);
-// Each node tries a configuration with its own Java.
-constexpr absl::Duration kOfConfiguration = absl::Minutes(3);
+// The coordinator waits for up to ten minutes while the nodes update their lists of packages, or unpack a tree.
+constexpr absl::Duration kPlanTimeout = absl::Minutes(11);
 
 constexpr char kLookAtList[] = "jettyfleet rollout list";
 constexpr char kLookAtRollout[] = "jettyfleet rollout show";
@@ -35,8 +33,8 @@ bool AsksForWaves(const v1::FleetSpec& spec) {
 ExitCode PlanOne(Session& session, const v1::DrillSpec& spec) {
   v1::PlanRolloutRequest request;
   *request.mutable_spec() = spec;
-  const absl::Duration usual = spec.rollout().has_task() ? kOfTask : kOfConfiguration;
-  return session.Ask(&FleetStub::PlanRollout, request, usual, [&session](const v1::PlanRolloutResponse& plan) {
+  request.set_compare_archives(true);
+  return session.Ask(&FleetStub::PlanRollout, request, kPlanTimeout, [&session](const v1::PlanRolloutResponse& plan) {
     const ExitCode printed = session.Print(plan, RenderRolloutPlan);
     return printed == kExitYes && IsRefused(plan) ? kExitRefused : printed;
   });

@@ -44,8 +44,7 @@ ArchiveReader::ArchiveReader(int fd)
     : fd_(fd),
       utf8_(newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr)),
       previous_locale_(uselocale(utf8_)),
-      archive_(archive_read_new()),
-      buffer_(kBlockBytes, '\0') {
+      archive_(archive_read_new()) {
   archive_read_support_format_tar(archive_);
   archive_read_support_format_zip_seekable(archive_);
   archive_read_support_filter_gzip(archive_);
@@ -75,16 +74,33 @@ absl::Status ArchiveReader::ForEachMember(absl::FunctionRef<absl::Status(const A
     if (read == ARCHIVE_EOF) return absl::OkStatus();
     // Warnings are about attributes and encodings.
     if (read != ARCHIVE_OK && read != ARCHIVE_WARN) return Error();
-    if (absl::Status visited = visit(MemberOf(entry)); !visited.ok()) return visited;
+    const ArchiveMember member = MemberOf(entry);
+    size_ = member.size;
+    if (absl::Status visited = visit(member); !visited.ok()) return visited;
   }
 }
 
-absl::Status ArchiveReader::ReadContent(absl::FunctionRef<absl::Status(absl::string_view)> take) {
-  for (;;) {
-    const la_ssize_t read = archive_read_data(archive_, buffer_.data(), buffer_.size());
-    if (read == 0) return absl::OkStatus();
-    if (read < 0) return Error();
-    if (absl::Status taken = take({buffer_.data(), static_cast<std::size_t>(read)}); !taken.ok()) return taken;
+// Before libarchive 3.8.2, archive_read_data can lose a hole at the end of a file, so the blocks are read instead.
+absl::Status ArchiveReader::ReadContent(absl::FunctionRef<absl::Status(absl::string_view)> take,
+                                        absl::FunctionRef<absl::Status(uint64_t)> skip) {
+  for (uint64_t position = 0;;) {
+    const void* block = nullptr;
+    std::size_t length = 0;
+    la_int64_t offset = 0;
+    const int read = archive_read_data_block(archive_, &block, &length, &offset);
+    if (read == ARCHIVE_EOF) {
+      if (position == size_) return absl::OkStatus();
+      // A zip has no holes.
+      return is_zip() ? Error() : skip(size_ - position);
+    }
+    if (read != ARCHIVE_OK) return Error();
+    if (length == 0) continue;
+    const uint64_t start = static_cast<uint64_t>(offset);
+    if (start < position || start > size_ || length > size_ - start) return Error();
+    absl::Status passed = start > position ? skip(start - position) : absl::OkStatus();
+    if (passed.ok()) passed = take({static_cast<const char*>(block), length});
+    if (!passed.ok()) return passed;
+    position = start + length;
   }
 }
 

@@ -44,8 +44,10 @@ class ArchiveReader {
   // Calls `visit` for each member, and stops at the first error. It can be called once.
   absl::Status ForEachMember(absl::FunctionRef<absl::Status(const ArchiveMember&)> visit);
 
-  // Passes the content of the member that is being visited to `take`, piece by piece.
-  absl::Status ReadContent(absl::FunctionRef<absl::Status(absl::string_view)> take);
+  // Passes the content of the member that is being visited to `take`, piece by piece. The length of a hole goes to
+  // `skip` instead. Content that differs in size from the member's header is an error.
+  absl::Status ReadContent(absl::FunctionRef<absl::Status(absl::string_view)> take,
+                           absl::FunctionRef<absl::Status(uint64_t)> skip);
 
   // The format is known once a member has been visited.
   bool is_zip() const;
@@ -57,7 +59,8 @@ class ArchiveReader {
   const locale_t utf8_;
   const locale_t previous_locale_;
   struct archive* const archive_;
-  std::string buffer_;
+  // This is the size of the member that is being visited.
+  uint64_t size_ = 0;
 };
 
 }  // namespace jettyfleet

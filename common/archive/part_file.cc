@@ -90,6 +90,10 @@ absl::Status PartFile::PublishAs(const std::string& path) {
   return SyncDirectoryOf(path);
 }
 
-absl::Status PartFile::Discard() { return RemoveFile(path_); }
+absl::Status PartFile::Discard() {
+  // After PublishAs, another transfer may have the name.
+  struct stat about = {};
+  return fstat(fd_.get(), &about) == 0 && !IsStill(path_, about) ? absl::OkStatus() : RemoveFile(path_);
+}
 
 }  // namespace jettyfleet

@@ -47,7 +47,7 @@ class PartFile {
   bool Share(int from);
   // Syncs it, gives it the name `path` on the same file system, replacing what is there, and syncs that directory.
   absl::Status PublishAs(const std::string& path);
-  // Removes it.
+  // Removes it, unless it has been published.
   absl::Status Discard();
 
  private:

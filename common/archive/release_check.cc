@@ -17,6 +17,7 @@
 #include "common/archive/archive_reader.h"
 #include "common/archive/release_kind.h"
 #include "common/archive/tree_archive.h"
+#include "common/text.h"
 
 namespace jettyfleet {
 namespace {
@@ -80,10 +81,11 @@ ArchiveSurvey Survey(int fd) {
     NoteName(member.path, &survey);
     if (member.path != "META-INF/MANIFEST.MF" || std::exchange(survey.has_manifest, true)) return absl::OkStatus();
     // Main-Class comes before the digests that make the manifest of a signed jar long.
-    const absl::Status content = reader.ReadContent([&manifest](absl::string_view piece) {
-      absl::StrAppend(&manifest, piece);
+    const auto take = [&manifest](absl::string_view piece) {
+      absl::StrAppend(&manifest, piece.substr(0, kMaxManifestBytes));
       return manifest.size() < kMaxManifestBytes ? absl::OkStatus() : absl::CancelledError();
-    });
+    };
+    const absl::Status content = reader.ReadContent(take, [](uint64_t /*hole*/) { return absl::OkStatus(); });
     return absl::IsCancelled(content) ? absl::OkStatus() : content;
   });
   survey.is_zip = read.ok() && survey.files > 0 && EndsAsAZip(fd);
@@ -133,10 +135,43 @@ bool HasValidGzipChecksum(int fd) {
   return gzclose(stream) == Z_OK && read == 0;
 }
 
-absl::StatusOr<CheckedRelease> CheckTree(int fd, const std::string& path, const std::string& head) {
+// Finds the mistakes in a tree that can be unpacked, but would not come out as it was meant.
+class TreeReview final : public TreeSink {
+ public:
+  explicit TreeReview(const ArchiveReader& reader) : reader_(reader) {}
+
+  absl::Status Add(const ArchiveMember& member) override {
+    // A tar has the bytes of a Unix name, but a zip has text, and does not say in which code page.
+    if (reader_.is_zip() && FindInvalidUtf8(member.path) != std::string::npos) {
+      return absl::InvalidArgumentError(
+          absl::StrCat("the name of its member '", absl::CHexEscape(member.path),
+                       "' is in a code page that the zip does not state; pack it with UTF-8 names, as 'jar cfM' does"));
+    }
+    if (member.type == ArchiveMember::Type::kDirectory) return absl::OkStatus();
+    if (HasSuffix(member.path, {".zip", ".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tar.zst"})) {
+      inner_archive_ = member.path;
+      ++archives_;
+    } else if (!HasSuffix(member.path, {".asc", ".md5", ".sha1", ".sha256", ".sha512", "SUMS"})) {
+      has_other_files_ = true;
+    }
+    return absl::OkStatus();
+  }
+
+  // Returns the path of the only archive in the tree, if the tree has nothing else but checksums.
+  std::string WrappedArchive() const { return archives_ == 1 && !has_other_files_ ? inner_archive_ : ""; }
+
+ private:
+  const ArchiveReader& reader_;
+  std::string inner_archive_;
+  std::size_t archives_ = 0;
+  bool has_other_files_ = false;
+};
+
+absl::StatusOr<CheckedRelease> CheckTree(int fd, const std::string& path, const std::string& head, bool is_stated) {
   ArchiveReader reader(fd);
-  TreeSink discard;
-  absl::StatusOr<TreeShape> shape = ReadTreeArchive(reader, discard);
+  TreeReview review(reader);
+  absl::StatusOr<TreeShape> shape = ReadTreeArchive(reader, review);
+  if (shape.ok() && !is_stated && !review.WrappedArchive().empty()) return ZipAround(path, review.WrappedArchive());
   if (shape.ok() &&
       (absl::StartsWith(head, kGzipMagic) ? !HasValidGzipChecksum(fd) : reader.is_zip() && !EndsAsAZip(fd))) {
     shape = absl::InvalidArgumentError("it is truncated or damaged; build or download it again");
@@ -174,7 +209,7 @@ absl::StatusOr<CheckedRelease> CheckRelease(int fd, const std::string& path, v1:
   if (!head.ok()) return head.status();
   if (head->empty()) return absl::InvalidArgumentError(absl::StrCat(path, " is empty; build or download it again"));
   if (stated == v1::RELEASE_KIND_FILE) return CheckedRelease();
-  if (stated == v1::RELEASE_KIND_TREE) return CheckTree(fd, path, *head);
+  if (stated == v1::RELEASE_KIND_TREE) return CheckTree(fd, path, *head, /*is_stated=*/true);
 
   const ArchiveSurvey survey = Survey(fd);
   if (IsWarPath(path)) return FileIfOk(CheckSurveyedWar(path, *head, survey));
@@ -186,7 +221,7 @@ absl::StatusOr<CheckedRelease> CheckRelease(int fd, const std::string& path, v1:
     if (survey.files == 1 && !survey.inner_archive.empty()) return ZipAround(path, survey.inner_archive);
   }
   const bool is_named_as_tree = HasSuffix(path, {".zip", ".tar", ".gz", ".tgz", ".xz", ".txz", ".bz2", ".zst", ".7z"});
-  if (survey.is_zip || survey.is_tar || is_named_as_tree) return CheckTree(fd, path, *head);
+  if (survey.is_zip || survey.is_tar || is_named_as_tree) return CheckTree(fd, path, *head, /*is_stated=*/false);
   return FileIfOk(CheckOtherFile(path, *head));
 }
 

@@ -13,7 +13,7 @@ namespace jettyfleet {
 
 struct CheckedRelease {
   v1::ReleaseKind kind = v1::RELEASE_KIND_FILE;
-  // These directories of a tree's archive will not be deployed.
+  // These files and directories of a tree's archive will not be deployed.
   std::vector<std::string> left_out;
 };
 

@@ -42,6 +42,23 @@ bool IsMacMetadata(const std::string& name) {
   return name == "__MACOSX" || name == ".DS_Store" || absl::StartsWith(name, "._");
 }
 
+bool IsWindowsMetadata(const std::string& name) {
+  return absl::EqualsIgnoreCase(name, "Thumbs.db") || absl::EqualsIgnoreCase(name, "desktop.ini");
+}
+
+// Returns true for the name of a file that is meant for people, or that describes the download.
+bool IsAccompanyingFile(const std::string& name) {
+  constexpr absl::string_view kBeginnings[] = {"change", "copying", "licen", "notice", "readme", "release", "version"};
+  constexpr absl::string_view kEnds[] = {".asc", ".md", ".md5", ".pdf", ".sha1", ".sha256", ".sha512", ".txt"};
+  const std::string lower = absl::AsciiStrToLower(name);
+  return absl::c_any_of(kBeginnings, [&lower](absl::string_view text) { return absl::StartsWith(lower, text); }) ||
+         absl::c_any_of(kEnds, [&lower](absl::string_view text) { return absl::EndsWith(lower, text); });
+}
+
+bool HasVersion(const std::string& name) {
+  return absl::c_any_of(name, absl::ascii_isdigit) && absl::StrContains(name, '.');
+}
+
 bool IsProgram(const ArchiveMember& file) {
   return IsJarPath(file.path) || IsWarPath(file.path) || (file.size > 0 && (file.mode & 0100) != 0);
 }
@@ -56,6 +73,7 @@ class TreeReading {
     const std::vector<std::string> parts = PathParts(member.path);
     if (absl::Status checked = CheckPath(member.path, parts); !checked.ok()) return checked;
     if (parts.empty() || absl::c_any_of(parts, IsMacMetadata)) return absl::OkStatus();
+    if (IsWindowsMetadata(parts.front())) return absl::OkStatus();
     member.path = absl::StrJoin(parts, "/");
     if (absl::Status added = AddParents(member.path); !added.ok()) return added;
     top_names_.insert(parts.front());
@@ -155,26 +173,30 @@ class TreeReading {
   absl::Status AddFile(const ArchiveMember& member) {
     has_file_ = true;
     if (absl::Status added = Add(member, member.type); !added.ok()) return added;
-    // The size in the member's header is not trusted.
-    absl::Status read = reader_.ReadContent([this](absl::string_view piece) {
-      bytes_ += piece.size();
-      if (bytes_ <= limits_.max_bytes) return sink_.Append(piece);
+    // The reader passes on no more than the size in the member's header.
+    if (member.size > limits_.max_bytes - bytes_) {
       return absl::InvalidArgumentError(
           absl::StrCat("the unpacked size exceeds the limit of ", limits_.max_bytes >> 20, " MiB"));
-    });
+    }
+    bytes_ += member.size;
+    const absl::Status read = reader_.ReadContent([this](absl::string_view piece) { return sink_.Append(piece); },
+                                                  [this](uint64_t bytes) { return sink_.AppendHole(bytes); });
     return read.ok() ? sink_.FinishFile(member) : read;
   }
 
   std::string TopDirectory() const {
+    std::vector<std::string> directories;
     for (const std::string& name : top_names_) {
+      if (Has(name, MemberType::kFile) && IsAccompanyingFile(name)) continue;
       if (!Has(name, MemberType::kDirectory) || absl::c_linear_search(kInnerDirectories, name)) return "";
+      directories.push_back(name);
     }
-    if (top_names_.size() == 1) return *top_names_.begin();
-    // Nexus ships a skeleton of its data directory beside "nexus-VERSION".
+    if (directories.size() == 1 && top_names_.size() == 1) return directories.front();
+    // A README may lie beside "NAME-VERSION", and Nexus ships a skeleton of its data directory there.
     if (top_names_with_programs_.size() != 1) return "";
     const std::string& name = *top_names_with_programs_.begin();
-    const bool has_version = absl::c_any_of(name, absl::ascii_isdigit) && absl::StrContains(name, '.');
-    return has_version && Has(name + "/bin", MemberType::kDirectory) ? name : "";
+    const bool is_application = directories == std::vector{name} || Has(name + "/bin", MemberType::kDirectory);
+    return HasVersion(name) && is_application ? name : "";
   }
 
   // Resolves `path` as the kernel would, because ".." behind another link can lead further up than the text shows.

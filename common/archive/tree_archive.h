@@ -29,13 +29,14 @@ class TreeSink {
   virtual absl::Status Add(const ArchiveMember& /*member*/) { return absl::OkStatus(); }
   // The content belongs to the file that was added last.
   virtual absl::Status Append(absl::string_view /*content*/) { return absl::OkStatus(); }
+  virtual absl::Status AppendHole(uint64_t /*bytes*/) { return absl::OkStatus(); }
   virtual absl::Status FinishFile(const ArchiveMember& /*member*/) { return absl::OkStatus(); }
 };
 
 struct TreeShape {
   // This directory of the archive is the tree. It is empty if the whole archive is.
   std::string top;
-  // These directories lie beside `top`, and are not deployed.
+  // These files and directories lie beside `top`, and are not deployed.
   std::vector<std::string> left_out;
 };
 

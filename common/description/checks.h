@@ -93,6 +93,7 @@ void CheckResource(const Spot& at, const v1::ResourceDescription& resource, int 
 
 // `at` is "resources[0].paths".
 void CheckPaths(const Spot& at, const v1::PathsDescription& paths);
+void CheckLinks(const Spot& at, const v1::ResourceDescription& resource);
 
 // Between resources: what one calls shared, no other can have for each node alone. `at` is "resources".
 void CheckPathsAcross(const Spot& at, const v1::ClusterDescription& description);

@@ -138,6 +138,7 @@ constexpr YamlKey kPaths[] = {
     {.key = "local", .may_be_empty = true},
     {.key = "shared", .may_be_empty = true},
     {.key = "volatile", .may_be_empty = true},
+    {.key = "links", .entries = "path in a tree: destination", .may_be_empty = true},
     {.key = "min_free_percent", .not_zero = "must be 1 to 99; to ignore free space, silence the check paths.space"},
 };
 

@@ -1,18 +1,22 @@
-#include "common/description/checks.h"
-
 #include <cstddef>
+#include <map>
 #include <set>
 #include <string>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "common/archive/tree_paths.h"
+#include "common/description/checks.h"
 
 namespace jettyfleet {
 namespace {
 
 constexpr int kMostPaths = 64;
 constexpr int kMostPatterns = 64;
+// The agents have the same two limits (SharedLink in proto/action.proto).
+constexpr int kMaxLinks = 32;
+constexpr std::size_t kMaxLinkPathBytes = 512;
 
 // Of an absolute path without "..".
 std::string Normalised(absl::string_view path) {
@@ -116,14 +120,43 @@ void CheckPathList(const Spot& at, const google::protobuf::RepeatedPtrField<std:
 }  // namespace
 
 void CheckPaths(const Spot& at, const v1::PathsDescription& paths) {
-  if (paths.local().empty() && paths.shared().empty() && paths.volatile_().empty() && paths.min_free_percent() == 0) {
-    at.Fail("is empty; add local, shared or volatile paths, or remove the key");
+  if (paths.local().empty() && paths.shared().empty() && paths.volatile_().empty() && paths.links().empty() &&
+      paths.min_free_percent() == 0) {
+    at.Fail("is empty; add local, shared or volatile paths or links, or remove the key");
   }
   CheckPathList(at["local"], paths.local());
   CheckPathList(at["shared"], paths.shared());
   CheckPathList(at["volatile"], paths.volatile_());
   CheckRange(at["min_free_percent"], paths.min_free_percent(), 0, 99);
   CheckLocalAgainst(at["local"], paths, paths, "");
+}
+
+void CheckLinks(const Spot& at, const v1::ResourceDescription& resource) {
+  if (!CheckCount(at, resource.paths().links().size(), kMaxLinks, "links")) return;
+  const std::map<std::string, std::string> links(resource.paths().links().begin(), resource.paths().links().end());
+  for (const auto& [path, destination] : links) {
+    CheckDirectory(at[path], path);
+    CheckDirectory(at[path], destination);
+    if (path.size() > kMaxLinkPathBytes || destination.size() > kMaxLinkPathBytes) {
+      at[path].Fail("a link and its destination may have at most ", kMaxLinkPathBytes, " characters each");
+    }
+    std::string tree;
+    for (const std::string& archive : resource.identity().archives()) {
+      if (PathInTree(path, archive).has_value()) tree = Normalised(archive);
+    }
+    if (tree.empty()) {
+      at[path].Fail(path,
+                    " is not inside a tree; begin it with the tree's link, and list that under identity.archives");
+    } else if (IsAtOrBelow(Normalised(destination), tree)) {
+      at[path].Fail(destination, " is inside the tree ", tree,
+                    ", which each rollout replaces; choose a place outside it");
+    }
+    for (const auto& other : links) {
+      if (other.first != path && IsAtOrBelow(Normalised(path), Normalised(other.first))) {
+        at[path].Fail(path, " is at or below the link ", other.first, "; remove one of the entries");
+      }
+    }
+  }
 }
 
 void CheckPathsAcross(const Spot& at, const v1::ClusterDescription& description) {

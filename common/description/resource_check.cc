@@ -170,6 +170,7 @@ void CheckResource(const Spot& at, const v1::ResourceDescription& resource, int 
   if (resource.has_sessions()) CheckSessions(at["sessions"], resource.sessions());
   if (resource.has_identity()) CheckIdentity(at["identity"], resource.identity());
   CheckConfiguration(at["configuration"], resource);
+  CheckLinks(at["paths"]["links"], resource);
   if (resource.has_back_within()) CheckSeconds(at["back_within"], resource.back_within());
   if (resource.has_parallel_safe()) CheckParallelSafe(at["parallel_safe"], resource.parallel_safe());
 }

@@ -1,8 +1,8 @@
-#include "common/render/operation_views.h"
-
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "common/render/operation_views.h"
 #include "common/render/text.h"
+#include "common/text.h"
 
 namespace jettyfleet {
 namespace {
@@ -12,18 +12,6 @@ std::string Named(const v1::ArchiveEntry& entry) {
 }
 
 }  // namespace
-
-std::string BytesText(uint64_t bytes) {
-  if (bytes < 1024) return absl::StrCat(bytes, " B");
-  double number = static_cast<double>(bytes) / 1024;
-  const char* unit = "KiB";
-  for (const char* const larger : {"MiB", "GiB"}) {
-    if (number < 1024) break;
-    number /= 1024;
-    unit = larger;
-  }
-  return absl::StrFormat("%.1f %s", number, unit);
-}
 
 std::string RenderArchives(const v1::ListArchivesResponse& response, bool colour) {
   if (response.entries().empty()) return "no archives; upload one with: jettyfleet archive push\n";
@@ -46,8 +34,8 @@ std::string RenderPush(const v1::PushArchiveResponse& response) {
   const std::string moved =
       response.moved_bytes() == 0 ? "already stored" : absl::StrCat(BytesText(response.moved_bytes()), " sent");
   const char* const kind = response.entry().kind() == v1::RELEASE_KIND_TREE ? " (tree)" : "";
-  return absl::StrCat(Named(response.entry()), kind, ": ", moved, ", SHA-256 ",
-                      Harmless(response.entry().sha256()), "\n");
+  return absl::StrCat(Named(response.entry()), kind, ": ", moved, ", SHA-256 ", Harmless(response.entry().sha256()),
+                      "\n");
 }
 
 std::string RenderRemoval(const v1::RemoveArchiveResponse& response) {

@@ -188,9 +188,6 @@ std::string RenderFleetProgress(const v1::FleetOperation& before, const v1::Flee
 // Of a digest: enough to tell versions apart; all of it is in the JSON.
 inline constexpr std::size_t kDigestShown = 16;
 
-// "512 B", "1.5 KiB", "200.0 MiB".
-std::string BytesText(uint64_t bytes);
-
 std::string RenderArchives(const v1::ListArchivesResponse& response, bool colour);
 // One line each.
 std::string RenderPush(const v1::PushArchiveResponse& response);

@@ -11,6 +11,7 @@
 #include "common/render/duration_view.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
+#include "common/text.h"
 
 namespace jettyfleet {
 namespace {

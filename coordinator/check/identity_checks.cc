@@ -1,13 +1,17 @@
 #include <re2/re2.h>
 
 #include <algorithm>
+#include <map>
 #include <memory>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "common/archive/release_kind.h"
+#include "common/archive/tree_paths.h"
 #include "common/proto_time.h"
 #include "common/text.h"
 #include "coordinator/check/check.h"
@@ -27,6 +31,8 @@ struct Content {
   ValuesByName files;                                               // by path, by node
   std::vector<std::string> inspected;                               // nodes
   std::vector<std::pair<std::string, std::string>> unknown;         // node, why
+  // Maps the path of each file in a compared directory to its path in that directory.
+  std::map<std::string, std::string> inner_paths;
 };
 
 std::string FileOf(const v1::TreeFact& tree, const v1::FileFact& file) {
@@ -48,9 +54,12 @@ Content ContentOf(const CheckInput& input, const v1::ResourceDescription& resour
       for (const v1::FileFact& file : tree.files()) {
         if (!file.error().empty()) content.unknown.emplace_back(node, absl::StrCat(FileOf(tree, file), ": ", file.error()));
         content.files[FileOf(tree, file)][node] = file.sha256();
+        if (!file.path().empty()) content.inner_paths[FileOf(tree, file)] = file.path();
       }
       // Beyond what is listed only the digest over all tells.
-      if (tree.files_cut_short()) content.files[absl::StrCat(tree.root(), " (all)")][node] = tree.sha256();
+      if (!tree.files_cut_short()) continue;
+      content.files[absl::StrCat(tree.root(), " (all)")][node] = tree.sha256();
+      content.inner_paths[absl::StrCat(tree.root(), " (all)")] = "";
     }
   }
   return content;
@@ -92,7 +101,28 @@ Verdict Judge(const Content& content, const std::vector<std::string>& differing,
 
 Verdict Archives(const CheckInput& input, const v1::ResourceDescription& resource) {
   const Content content = ContentOf(input, resource, &v1::ResourceInspection::archives);
-  return Judge(content, Differing(content.files, content.inspected), "archives");
+  std::vector<std::string> differing;
+  std::vector<std::string> written;
+  for (const std::string& path : Differing(content.files, content.inspected)) {
+    const auto inner = content.inner_paths.find(path);
+    const bool may_be_written = inner != content.inner_paths.end() && !IsJarPath(path) && !IsWarPath(path);
+    const auto contains = [&path](const std::string& directory) {
+      return path == directory || PathInTree(path, directory).has_value();
+    };
+    if (may_be_written &&
+        (IsLogOrTemporaryPath(inner->second) || absl::c_any_of(resource.paths().volatile_(), contains))) {
+      continue;
+    }
+    differing.push_back(path);
+    if (may_be_written && !IsCompiledCode(path)) written.push_back(path);
+  }
+  Verdict verdict = Judge(content, differing, "archives");
+  if (written.empty()) return verdict;
+  verdict.remedy = absl::StrCat(
+      "find out who wrote ", written.front(), written.size() > 1 ? " and the other files" : "",
+      " before you deploy anything. Move data and settings out of the release and link to them (paths.links), or list "
+      "them under paths.volatile if they need not be kept");
+  return verdict;
 }
 
 Verdict Release(const CheckInput& input, const v1::ResourceDescription& resource) {

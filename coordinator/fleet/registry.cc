@@ -221,6 +221,7 @@ void Registry::Connected(const HostKey& key, const v1::Hello& hello, absl::Time 
   host.version = hello.version();
   host.also_balancer = hello.also_load_balancer();
   host.reports_arrivals = hello.reports_arrivals();
+  host.compares_archives = hello.compares_archives();
   host.installation_id = hello.installation_id();
   // A description was there before its agent.
   const auto placeholder = load_balancers_.find(key.host);

@@ -44,8 +44,9 @@ struct HostView {
   std::string version;
   // Of a node: its agent steers a load balancer on the same host as well.
   bool also_balancer = false;
-  // These two are as in its agent's Hello.
+  // These three are as in its agent's Hello.
   bool reports_arrivals = false;
+  bool compares_archives = false;
   std::string installation_id;
   // Of its agent; InfiniteFuture: it is not known, or has none.
   absl::Time certificate_ends_at = absl::InfiniteFuture();

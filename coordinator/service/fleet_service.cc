@@ -179,16 +179,17 @@ class FleetService final : public DeskService<v1::FleetService> {
     return Unary(context, "PlanRollout", request, response, [=, this](const Call& call) {
       v1::DrillSpec spec = request->spec();
       if (const absl::Status named = Complete(call.who, &spec); !named.ok()) return call.finish(named);
-      desks_.rollouts.Plan(std::move(spec), response, [=, this](const absl::Status& status) {
-        if (!status.ok()) return call.finish(status);
-        *response->mutable_estimate() = desks_.operations.Estimate(response->spec(), response->visits());
-        desks_.directories.Prove(response->spec(), [=](const OwnDirectories::Proof& proof) {
-          for (v1::PlannedVisit& visit : *response->mutable_visits()) {
-            visit.set_replaced(std::count(proof.replaced.begin(), proof.replaced.end(), visit.node()) > 0);
-          }
-          call.finish(proof.problem.empty() ? absl::OkStatus() : absl::FailedPreconditionError(proof.problem));
-        });
-      });
+      desks_.rollouts.Plan(
+          std::move(spec), request->compare_archives(), response, [=, this](const absl::Status& status) {
+            if (!status.ok()) return call.finish(status);
+            *response->mutable_estimate() = desks_.operations.Estimate(response->spec(), response->visits());
+            desks_.directories.Prove(response->spec(), [=](const OwnDirectories::Proof& proof) {
+              for (v1::PlannedVisit& visit : *response->mutable_visits()) {
+                visit.set_replaced(std::count(proof.replaced.begin(), proof.replaced.end(), visit.node()) > 0);
+              }
+              call.finish(proof.problem.empty() ? absl::OkStatus() : absl::FailedPreconditionError(proof.problem));
+            });
+          });
     });
   }
 

@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/rolling/scenario.h"
 #include "tests/simulation/alert_outcome.h"
+#include "tests/simulation/sim_releases.h"
 
 namespace jettyfleet {
 namespace {
@@ -121,9 +122,26 @@ std::vector<std::string> CheckRollout(const SimSetup& setup, bool stays_away, co
   return violations;
 }
 
+// The nodes that have the new release by then get the old one again, whatever data they have written since.
+std::vector<std::string> CheckStoppedForSiteData(const SimWorld& world) {
+  std::vector<std::string> violations;
+  for (const HistoryEvent& event : world.history().events()) {
+    if (event.kind != HistoryEvent::kBegun || !event.action.has_switch_archive()) continue;
+    Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
+    Expect("rollback", v1::OPERATION_STATE_PASSED, world, &violations);
+    return violations;
+  }
+  Expect("rollout", v1::OPERATION_STATE_REFUSED, world, &violations);
+  return violations;
+}
+
 std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
   if (setup.alert_lasts > kShortAlert || (setup.window < absl::Hours(1) && EndedForWindow(world->history()))) return {};
   if (setup.most_cut_connections.has_value() && EndedForConnections(world->history())) return {};
+  if (!setup.leaves_files_behind &&
+      absl::StrContains(WhyStopped(world->history(), kSimOperation), kSimSiteDataRefusal)) {
+    return CheckStoppedForSiteData(*world);
+  }
   // Not where a node cannot be fenced, or where the coordinator would go with it; where an instance would not come back
   // as it has to, nothing is touched.
   const ScenarioTraits traits = TraitsOf(world->spec());

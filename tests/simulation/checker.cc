@@ -144,6 +144,7 @@ class Checker {
       case HistoryEvent::kStillHeld:
       case HistoryEvent::kSlowStart:
       case HistoryEvent::kNodeBack:
+      case HistoryEvent::kSiteData:
       case HistoryEvent::kFaultyRelease:
       case HistoryEvent::kExposed:
       case HistoryEvent::kCrashed:

@@ -196,6 +196,29 @@ void CheckSmokeTestFirst(const History& history, Violations* violations) {
   }
 }
 
+// The engine may rely on a staging of the last few seconds, and a repair does not wait for another.
+void CheckSiteDataStays(const History& history, Violations* violations) {
+  constexpr absl::Duration kStagingStaysValid = absl::Seconds(10);
+  std::map<std::string, absl::Time> written_at;
+  std::map<std::string, absl::Time> turn_began_at;
+  std::set<std::string> repaired;
+  bool must_keep_data = false;
+  for (const HistoryEvent& event : history.events()) {
+    if (event.kind == HistoryEvent::kSiteData) written_at[event.host] = event.at;
+    if (event.record.has_operation_began()) {
+      const v1::RolloutSpec& rollout = event.record.operation_began().spec().rollout();
+      must_keep_data = !rollout.leave_files_behind() && rollout.rolls_back().empty();
+    }
+    const v1::StepEntered& entered = event.record.step_entered();
+    if (entered.step() == v1::NODE_STEP_GATE) turn_began_at.emplace(entered.node(), event.at);
+    if (entered.health() != v1::NODE_HEALTH_UNSPECIFIED) repaired.insert(entered.node());
+    if (event.kind != HistoryEvent::kBegun || !event.action.has_switch_archive() || !must_keep_data) continue;
+    if (!written_at.contains(event.host) || repaired.contains(event.host)) continue;
+    if (written_at[event.host] + kStagingStaysValid >= turn_began_at[event.host]) continue;
+    Report("site-data", absl::StrCat(event.host, " is switched to a tree that lacks its data"), event, violations);
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> CheckFeatureInvariants(const History& history) {
@@ -207,6 +230,7 @@ std::vector<std::string> CheckFeatureInvariants(const History& history) {
   CheckAlerts(history, &violations);
   CheckTimeToStart(history, &violations);
   CheckWindow(history, &violations);
+  CheckSiteDataStays(history, &violations);
   CheckSmokeTestFirst(history, &violations);
   return violations;
 }

@@ -16,6 +16,7 @@ namespace jettyfleet {
 //   undo-each       a change undid its drain, but never tried to at a load balancer that it could reach
 //   alert           a node that served was evicted or hit by a fault while an alert fired
 //   time-to-start   an operation gave a node less time to return than the application is known to need for its start
+//   site-data       a node that served was switched without consent, although its tree had data before its turn
 //   window          a scheduled operation turned to another node after its window had closed
 std::vector<std::string> CheckFeatureInvariants(const History& history);
 

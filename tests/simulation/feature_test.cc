@@ -51,6 +51,27 @@ TEST(FeatureInvariants, AllPartsOfAReleaseAreSwitchedTogether) {
   EXPECT_THAT(ViolationsOfCalmRun(setup), Contains(StartsWith("one-release:")));
 }
 
+TEST(FeatureInvariants, DataThatIsWrittenBeforeANodesTurnIsNotLeftBehind) {
+  for (const absl::Duration after : {absl::ZeroDuration(), absl::Seconds(8)}) {
+    SimSetup setup = {.scenario = v1::SCENARIO_ROLLOUT,
+                      .second_part = kSimTree,
+                      .site_data_node = "node-02",
+                      .site_data_after = after};
+    EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());
+    setup.leaves_files_behind = true;
+    EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());
+    setup.leaves_files_behind = false;
+    setup.bugs.tamper = [after](v1::Action* action) {
+      const bool is_second_staging = action->id().find("restage") != std::string::npos;
+      if (action->has_stage_archive() && (is_second_staging || after == absl::ZeroDuration())) {
+        action->mutable_stage_archive()->clear_tree_rules();
+      }
+      return true;
+    };
+    EXPECT_THAT(ViolationsOfCalmRun(setup), Contains(StartsWith("site-data:")));
+  }
+}
+
 TEST(FeatureInvariants, APassedRolloutAllowsOnlyItsOwnRelease) {
   SimSetup setup = {.scenario = v1::SCENARIO_ROLLOUT, .few_answers = true};
   EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());

@@ -84,6 +84,13 @@ void AddSmokeTest(Chance* chance, SimSetup* setup) {
   setup->archive_is_faulty = setup->rollout == SimSetup::Rollout::kForward && is_good && chance->Percent(50);
 }
 
+void AddSiteData(Chance* chance, SimSetup* setup) {
+  setup->site_data_node = AnyHolder(*setup, chance);
+  setup->site_data_after =
+      chance->Percent(25) ? absl::ZeroDuration() : chance->Between(absl::Seconds(1), absl::Minutes(1));
+  setup->leaves_files_behind = chance->Percent(25);
+}
+
 void AddStopOn(Chance* chance, SimPrometheus* prometheus) {
   prometheus->is_described = true;
   if (chance->Percent(40)) prometheus->new_alert_after = chance->Between(absl::ZeroDuration(), absl::Minutes(2));
@@ -150,6 +157,7 @@ void AddFeatures(const FeatureSet& features, Chance* chance, SimSetup* setup) {
   if (features.Has(Feature::kSeveralParts)) {
     const char* const targets[] = {kSimSecondArchive, kSimJar, kSimTree, kSimConfiguration};
     setup->second_part = targets[chance->Below(std::size(targets))];
+    if (setup->second_part == kSimTree && chance->Percent(50)) AddSiteData(chance, setup);
   }
   if (features.Has(Feature::kFewAnswers)) {
     setup->few_answers = true;

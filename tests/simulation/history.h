@@ -51,6 +51,7 @@ struct HistoryEvent {
     kSlowStart,     // over_by: an application that starts now serves by then, and the coordinator knows that
     kNodeBack,      // host: the operator has run `node back`
     kFaultyRelease,  // text: this archive passes its health check and fails the smoke test
+    kSiteData,       // host: the application has written data into its tree there
   };
   absl::Time at;
   Kind kind;

@@ -75,6 +75,7 @@ class SimCluster {
     ReleaseRules releases;          // of its CIB too
     std::string archive = kSimOld;  // on its disk
     std::string second_part = kSimOldPart;  // on its disk
+    bool has_site_data = false;             // in its deployed tree
     std::string serves = kSimOld;   // what the unit began with
   };
 

@@ -40,6 +40,11 @@ void ChangeRule(const v1::MarkReleases& action, SimCluster::ReleaseRules* rules)
 v1::ActionResult SimStageArchive(const SimCluster& cluster, const std::string& host, const v1::StageArchive& action) {
   if (HasWrongKind(action)) return ReleaseResult(v1::ActionResult::OUTCOME_REFUSED, "not a configuration");
   const SimCluster::Node& node = cluster.nodes().at(host);
+  // The data lies deeper in the tree than a switch looks, so only staging finds it.
+  const bool leaves_data = node.has_site_data && node.second_part != action.sha256();
+  if (leaves_data && action.tree_rules().refuse_to_leave_files()) {
+    return ReleaseResult(v1::ActionResult::OUTCOME_REFUSED, kSimSiteDataRefusal);
+  }
   v1::ActionResult result = ReleaseResult(v1::ActionResult::OUTCOME_DONE);
   result.mutable_archive()->set_in_place_sha256(action.target() == kSimArchive ? node.archive : node.second_part);
   return result;

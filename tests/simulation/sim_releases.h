@@ -10,6 +10,8 @@
 
 namespace jettyfleet {
 
+inline constexpr char kSimSiteDataRefusal[] = "the new release would lack data/orders.db";
+
 // Each function acts on the node `host`, and returns the agent's answer.
 v1::ActionResult SimStageArchive(const SimCluster& cluster, const std::string& host, const v1::StageArchive& action);
 // All parts are switched or none.

@@ -92,6 +92,12 @@ struct SimSetup {
   absl::Duration node_back_after = absl::Seconds(30);
   // The rollout has a second part with this target. It is empty if the release is one archive.
   std::string second_part;
+  // The application writes data into its tree on this node, `site_data_after` the start of the run. Empty means
+  // nowhere.
+  std::string site_data_node;
+  absl::Duration site_data_after;
+  // The operator has started the rollout with --leave-files-behind.
+  bool leaves_files_behind = false;
   // The probe sends this many requests in a second.
   int requests_per_second = 4;
   // The operation wants its usual number of answers, and a rollout compares latencies, although few answers come.

@@ -108,6 +108,7 @@ void FillRollout(const SimSetup& setup, v1::DrillSpec* spec) {
     rollout->set_sha256(kSimNew);
     rollout->set_size(1000);
     if (!setup.second_part.empty()) *rollout->add_also() = SecondPart(setup.second_part);
+    rollout->set_leave_files_behind(setup.leaves_files_behind);
     // Latencies are compared only if the baseline has enough answers from the node. The short bake then has too few.
     if (setup.few_answers && setup.requests_per_second >= 4) {
       *spec->mutable_baseline() =

@@ -522,6 +522,14 @@ void SimWorld::PlanAlert() {
   events_.After(setup_.alert_after + setup_.alert_lasts, [this] { SetAlert(""); });
 }
 
+void SimWorld::PlanSiteData() {
+  if (setup_.site_data_node.empty()) return;
+  events_.After(setup_.site_data_after, [this] {
+    cluster_.node(setup_.site_data_node).has_site_data = true;
+    history_.Add(events_.WallNow(), HistoryEvent::kSiteData).host = setup_.site_data_node;
+  });
+}
+
 void SimWorld::SetAlert(const std::string& firing) {
   alert_ = firing;
   history_.Add(events_.WallNow(), HistoryEvent::kAlert, firing);
@@ -682,6 +690,7 @@ void SimWorld::RunOperation() {
 
 void SimWorld::Run() {
   PlanAlert();
+  PlanSiteData();
   setup_.change.has_value() ? RunChange() : RunOperation();
   if (setup_.rollout == SimSetup::Rollout::kNodeOut) PlanNodeBack(setup_.targets.front(), setup_.node_back_after);
   // Whoever is still alive goes on; what ends by itself ends.

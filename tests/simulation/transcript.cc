@@ -273,6 +273,8 @@ std::string DescribeEvent(const HistoryEvent& event) {
       return absl::StrCat("site     a start takes ", absl::FormatDuration(event.over_by - event.at));
     case HistoryEvent::kNodeBack:
       return absl::StrCat("operator runs node back for ", event.host);
+    case HistoryEvent::kSiteData:
+      return absl::StrCat("site     writes data into the tree on ", event.host);
     case HistoryEvent::kFaultyRelease:
       return "the new release fails its smoke test";
   }

@@ -13,6 +13,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/string_view.h"
 #include "agent/act/fields.h"
+#include "common/text.h"
 
 namespace jettyfleet {
 namespace {
@@ -231,12 +232,6 @@ void AddOperation(const v1::SetOperation& act, const CibDocument& cib, Words* wo
   words->insert(words->end(), changed.begin(), changed.end());
 }
 
-bool IsPlain(absl::string_view word) {
-  return !word.empty() && std::all_of(word.begin(), word.end(), [](char c) {
-    return absl::ascii_isalnum(static_cast<unsigned char>(c)) || absl::StrContains("-_=.,:/@%+", c);
-  });
-}
-
 }  // namespace
 
 CibChange ChangeFor(const v1::Action& action, const CibDocument& cib) {
@@ -261,9 +256,8 @@ CibChange ChangeFor(const v1::Action& action, const CibDocument& cib) {
 }
 
 std::string ShellLine(const std::vector<std::string>& argv) {
-  return absl::StrJoin(argv, " ", [](std::string* line, const std::string& word) {
-    absl::StrAppend(line, IsPlain(word) ? word : absl::StrCat("'", absl::StrReplaceAll(word, {{"'", "'\\''"}}), "'"));
-  });
+  return absl::StrJoin(argv, " ",
+                       [](std::string* line, const std::string& word) { absl::StrAppend(line, ShellWord(word)); });
 }
 
 std::vector<std::string> PcsCommand(const v1::Action& action, const CibDocument& cib, const std::string& file) {

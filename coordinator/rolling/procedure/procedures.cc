@@ -40,6 +40,7 @@
 #include "coordinator/rolling/steps/prepare_next.h"
 #include "coordinator/rolling/steps/ready_for_next.h"
 #include "coordinator/rolling/steps/repair_first.h"
+#include "coordinator/rolling/steps/restage_trees.h"
 #include "coordinator/rolling/steps/run_task.h"
 #include "coordinator/rolling/steps/skip_unreachable.h"
 #include "coordinator/rolling/steps/slow_stop.h"
@@ -241,7 +242,7 @@ Procedure Deployment() {
       .name = "deployment",
       .preparation = {&kPlanNodesStep, &kTrySmokeTestStep, &kStageReleaseStep, &kAllowReleaseStep},
       .per_node = {
-          &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
+          &kSkipUnreachableStep, &kRepairFirstStep, &kRestageTreesStep, &kPrecheckStep,
           &kBaselineStep,
           &kMoveAddressesStep, &kDrainStep,
           &kDisableServersStep,

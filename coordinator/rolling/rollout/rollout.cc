@@ -13,6 +13,7 @@
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
+#include "coordinator/rolling/rollout/site_files.h"
 #include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
@@ -62,6 +63,7 @@ v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, c
   stage.set_bytes_per_second(spec.rollout().bytes_per_second());
   stage.set_keep(kKeptReleases);
   *stage.mutable_place() = PlaceOn(view, spec.resource(), node);
+  if (part.kind() == v1::RELEASE_KIND_TREE) *stage.mutable_tree_rules() = TreeRulesFor(view.description, spec, node);
   // A description may name an archive or the folder that it is in.
   stage.set_described_earlier(
       std::any_of(view.earlier_targets.begin(), view.earlier_targets.end(), [&part](const std::string& path) {
@@ -242,6 +244,7 @@ std::vector<std::string> ReleaseRemarks(const Operation& operation) {
         absl::StrCat("nodes that run no instance and cannot start one until they are brought up to date: ",
                      absl::StrJoin(operation.absent_nodes, ", ")));
   }
+  for (std::string& remark : NodeFileRemarks(operation)) remarks.push_back(std::move(remark));
   if (std::string seal = SealRemark(operation); !seal.empty()) remarks.push_back(std::move(seal));
   return remarks;
 }

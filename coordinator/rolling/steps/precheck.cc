@@ -5,6 +5,7 @@
 #include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/rollout/node_task.h"
+#include "coordinator/rolling/rollout/site_files.h"
 
 namespace jettyfleet {
 namespace {
@@ -18,9 +19,10 @@ absl::Time GateBeganAt(const NodeRun& run, const Operation& operation) {
 }
 
 StepResult Precheck(const NodeRun& run, StepContext* context) {
-  // Asking a maintenance task for its plan can take minutes, so the safety checks and their deadline count from its
-  // answer.
-  const absl::Time since = std::max(GateBeganAt(run, context->op), TaskPlannedAt(context->op, run.node));
+  // Asking a maintenance task for its plan, or staging a large tree again, can take minutes, so the safety checks and
+  // their deadline count from the answer.
+  const absl::Time since = std::max(
+      {GateBeganAt(run, context->op), TaskPlannedAt(context->op, run.node), TreesRestagedAt(context->op, run.node)});
   return AwaitOpenGate(run, GateScope::kBeforeVisit, since, context);
 }
 

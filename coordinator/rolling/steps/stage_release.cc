@@ -34,31 +34,6 @@ const char* UpdateAdvice(const v1::RolloutPart& part, const v1::ActionResult& re
   return is_mistaken ? "; if the node's agent is older than the coordinator, update the agent" : "";
 }
 
-StepResult StageReleasePart(const std::string& node, const v1::RolloutPart& part, std::size_t index,
-                            StepContext* context) {
-  const Operation& operation = context->op;
-  const std::string purpose = StagingPurpose(operation, node, index);
-  const IssuedAction* const last = operation.LastAttempt(purpose);
-  if (last != nullptr && last->ended && !last->unanswered) {
-    if (last->Answered(v1::ActionResult::OUTCOME_DONE)) return StepResult::Done();
-    return StepResult::Failed(
-        v1::StopRequested::CAUSE_ACTION_FAILED,
-        absl::StrCat(IsConfigurationPart(part) ? "the configuration" : "the archive", " cannot be staged on ", node,
-                     ": ", last->result.message(), UpdateAdvice(part, last->result)));
-  }
-  const HostView* const host = ConnectedNode(context->view, node);
-  if (host == nullptr) return StepResult::Waiting("a node's agent to connect");
-  const Goal goal = JudgeGoal(operation, purpose, host->fresh.units, /*seen=*/false);
-  if (goal == Goal::kGaveUp) return NoAnswer(operation, purpose, "answer the request to stage the archive");
-  if (goal != Goal::kIssue) {
-    context->Ask(*host, Reach::Fact::kUnits, kGatePoll, operation.resumed_at);
-    return StepResult::Waiting("a node to download the release");
-  }
-  v1::Action action;
-  *action.mutable_stage_archive() = StagingOf(context->view, operation.spec, node, part);
-  return context->Send(node, node, purpose, action, StagingTimeout(operation.spec.rollout()));
-}
-
 StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* context) {
   const Operation& operation = context->op;
   context->WakeAt(since + PatienceWithOthers(operation.spec));
@@ -67,7 +42,7 @@ StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* c
   const std::vector<v1::RolloutPart> parts = PartsOf(operation.spec.rollout());
   for (std::size_t index = 0; index < parts.size(); ++index) {
     if (ContentFor(operation.spec, node, parts[index].target()).empty()) continue;
-    RETURN_UNLESS_DONE(StageReleasePart(node, parts[index], index, context));
+    RETURN_UNLESS_DONE(EnsurePartStaged(node, parts[index], StagingPurpose(operation, node, index), context));
   }
   return StepResult::Done();
 }
@@ -96,6 +71,30 @@ StepResult StageRelease(StepContext* context) {
 }
 
 }  // namespace
+
+StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part, const std::string& purpose,
+                            StepContext* context) {
+  const Operation& operation = context->op;
+  const IssuedAction* const last = operation.LastAttempt(purpose);
+  if (last != nullptr && last->ended && !last->unanswered) {
+    if (last->Answered(v1::ActionResult::OUTCOME_DONE)) return StepResult::Done();
+    return StepResult::Failed(
+        v1::StopRequested::CAUSE_ACTION_FAILED,
+        absl::StrCat(IsConfigurationPart(part) ? "the configuration" : "the archive", " cannot be staged on ", node,
+                     ": ", last->result.message(), UpdateAdvice(part, last->result)));
+  }
+  const HostView* const host = ConnectedNode(context->view, node);
+  if (host == nullptr) return StepResult::Waiting("a node's agent to connect");
+  const Goal goal = JudgeGoal(operation, purpose, host->fresh.units, /*seen=*/false);
+  if (goal == Goal::kGaveUp) return NoAnswer(operation, purpose, "answer the request to stage the archive");
+  if (goal != Goal::kIssue) {
+    context->Ask(*host, Reach::Fact::kUnits, kGatePoll, operation.resumed_at);
+    return StepResult::Waiting("a node to download the release");
+  }
+  v1::Action action;
+  *action.mutable_stage_archive() = StagingOf(context->view, operation.spec, node, part);
+  return context->Send(node, node, purpose, action, StagingTimeout(operation.spec.rollout()));
+}
 
 const OperationStep kStageReleaseStep = {
     .name = "stage release",

@@ -2,11 +2,17 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_STAGE_RELEASE_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_STAGE_RELEASE_H_
 
+#include <string>
+
 #include "coordinator/rolling/procedure/step.h"
 
 namespace jettyfleet {
 
 extern const OperationStep kStageReleaseStep;
+
+// Has the node stage `part`, unless it has done so for `purpose`. The step fails if the node refuses.
+StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part, const std::string& purpose,
+                            StepContext* context);
 
 }  // namespace jettyfleet
 

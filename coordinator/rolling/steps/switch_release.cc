@@ -13,6 +13,7 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
+#include "coordinator/rolling/rollout/site_files.h"
 #include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
@@ -39,6 +40,7 @@ v1::Action SwitchReleaseAction(const NodeRun& run, absl::Time before, const Step
   const bool has_configuration =
       absl::c_any_of(PartsOf(spec.rollout()), [](const v1::RolloutPart& part) { return IsConfigurationPart(part); });
   if (has_configuration) *change->mutable_place() = PlaceOn(context.view, spec.resource(), run.node);
+  if (HasTree(spec.rollout())) *change->mutable_tree_rules() = TreeRulesFor(context.view.description, spec, run.node);
   return action;
 }
 

@@ -113,8 +113,20 @@ std::string ArchiveDesk::HolderOf(const std::string& sha256) const {
 }
 
 bool ArchiveDesk::IsFor(const std::string& cluster, const std::string& sha256) const {
+  // A node that has no record of a tree builds one from its archive, so it may fetch other versions of the same tree.
+  std::set<std::string> names;
+  for (const v1::ArchiveEntry& entry : table_.index().entries()) {
+    if (entry.sha256() == sha256 && ReleaseKindOf(entry) == v1::RELEASE_KIND_TREE) names.insert(entry.name());
+  }
+  std::set<std::string> versions = {sha256};
+  for (const v1::ArchiveEntry& entry : table_.index().entries()) {
+    if (names.contains(entry.name())) versions.insert(entry.sha256());
+  }
   return !cluster.empty() && std::any_of(held_.begin(), held_.end(), [&](const auto& operation) {
-    return operation.second.cluster == cluster && operation.second.sha256s.contains(sha256);
+    const auto is_held = [&operation](const std::string& version) {
+      return operation.second.sha256s.contains(version);
+    };
+    return operation.second.cluster == cluster && std::any_of(versions.begin(), versions.end(), is_held);
   });
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "common/archive/archive_name.h"
@@ -76,16 +77,25 @@ absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& e
 // A rollout of an archive, or what took one back.
 bool ChangesRelease(const v1::DrillSpec& spec) { return ChangesArchive(spec) && !spec.rollout().catches_up(); }
 
+// A node that has missed a rollout leaves files behind if that rollout was allowed to.
+bool WasAllowedToLeaveFiles(const v1::ListOperationsResponse& earlier, const v1::RolloutSpec& catch_up) {
+  const std::vector<std::string> wanted = ContentsOf(catch_up);
+  return absl::c_any_of(earlier.operations(), [&wanted](const v1::OperationReport& report) {
+    const std::vector<std::string> deployed = ContentsOf(report.spec().rollout());
+    return report.state() == v1::OPERATION_STATE_PASSED && report.spec().rollout().leave_files_behind() &&
+           absl::c_find_first_of(deployed, wanted) != deployed.end();
+  });
+}
+
 // A node may have to catch up with a release that the store never had, such as the site's own after a rollback. Its
 // kind is that of the earlier rollouts to the same target, or else what the description suggests.
-void FillKindsOfTargets(OperationDesk& operations, const v1::ResourceDescription& resource, v1::DrillSpec* spec) {
+void FillKindsOfTargets(const v1::ListOperationsResponse& earlier, const v1::ResourceDescription& resource,
+                        v1::DrillSpec* spec) {
   std::map<std::string, v1::ReleaseKind> kinds;
   for (const std::string& path : resource.identity().archives()) {
     kinds[path] = IsWarPath(path) || IsJarPath(path) ? v1::RELEASE_KIND_FILE : v1::RELEASE_KIND_TREE;
   }
   for (const auto& [name, folder] : resource.configuration()) kinds[folder] = v1::RELEASE_KIND_CONFIGURATION;
-  v1::ListOperationsResponse earlier;
-  if (!operations.Recall(spec->cluster(), ChangesRelease, &earlier).ok()) earlier.Clear();
   for (const v1::OperationReport& rollout : earlier.operations()) {
     if (rollout.state() != v1::OPERATION_STATE_PASSED) continue;
     for (const v1::RolloutPart& part : PartsOf(rollout.spec().rollout())) kinds[part.target()] = ReleaseKindOf(part);
@@ -171,13 +181,13 @@ absl::Status RolloutDesk::JudgeOwner(v1::DrillSpec* spec) const {
   return ChooseResource(view->description, rollouts, spec);
 }
 
-void RolloutDesk::Plan(v1::DrillSpec spec, v1::PlanRolloutResponse* response, Done finished) {
+void RolloutDesk::Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRolloutResponse* response, Done finished) {
   const std::string id = NewOperationId("p", clock_.WallNow());
   const Done done = [this, id, finished = std::move(finished)](const absl::Status& status) {
     archives_.Release(id);
     finished(status);
   };
-  Resolve(std::move(spec), id, [this, id, response, done](const absl::Status& status, v1::DrillSpec found) {
+  Resolve(std::move(spec), id, [=, this](const absl::Status& status, v1::DrillSpec found) {
     if (!status.ok()) return done(status);
     const ClusterView& view = *registry_.Find(found.cluster());
     FillDefaults(view, &found);
@@ -189,13 +199,15 @@ void RolloutDesk::Plan(v1::DrillSpec spec, v1::PlanRolloutResponse* response, Do
     response->set_fewer_at_once(FewerAtOnce(found, view));
     response->set_unseen_balancer(UnseenBalancer(view.description, found.resource()));
     *response->mutable_spec() = std::move(found);
-    NameReleases(view, response, [this, id, response, done] {
+    NameReleases(view, response, [=, this] {
       if (!rights_.may_start(response->spec())) {
-        MarkNotTried(response);
+        MarkNotTried(compare_archives, response);
         return done(absl::OkStatus());
       }
-      const auto ask = HasTask(response->spec()) ? AskTaskPlans : AskForChanges;
-      ask(agents_, *registry_.Find(response->spec().cluster()), id, response, [done] { done(absl::OkStatus()); });
+      const ClusterView& now = *registry_.Find(response->spec().cluster());
+      const auto answered = [done] { done(absl::OkStatus()); };
+      if (HasTask(response->spec())) return AskTaskPlans(agents_, now, id, response, answered);
+      AskForChanges(agents_, now, id, compare_archives, response, answered);
     });
   });
 }
@@ -346,7 +358,10 @@ void RolloutDesk::ResolveCatchUp(const std::string& cluster, const HeldBackNode&
   spec.set_why(absl::StrCat(node.node, " is not allowed to serve: it has ",
                             node.has.empty() ? "an unknown release" : absl::StrCat("release ", node.has)));
   const v1::ResourceDescription* const resource = FindResource(*registry_.Find(cluster), node.resource);
-  if (resource != nullptr) FillKindsOfTargets(operations_, *resource, &spec);
+  v1::ListOperationsResponse earlier;
+  if (!operations_.Recall(cluster, ChangesRelease, &earlier).ok()) earlier.Clear();
+  if (resource != nullptr) FillKindsOfTargets(earlier, *resource, &spec);
+  spec.mutable_rollout()->set_leave_files_behind(WasAllowedToLeaveFiles(earlier, spec.rollout()));
   archives_.loop().Post([this, spec = std::move(spec), done = std::move(done)]() mutable {
     ForEachPart(spec.mutable_rollout(), [this](auto& part) {
       const absl::StatusOr<v1::ArchiveEntry> entry = archives_.FindContent(part.sha256());
@@ -434,6 +449,8 @@ void RolloutDesk::OnOperation(const Operation& operation) {
   }
   if (operation.end.has_value()) FollowUp(operation);
   std::vector<std::string> contents = ContentsOf(operation.spec.rollout());
+  // A node unpacks a tree again if the one that it goes back to is damaged.
+  for (const v1::NodeContent& content : operation.spec.rollout().back_to()) contents.push_back(content.sha256());
   if (contents.empty()) return;
   if (operation.end.has_value()) return archives_.Release(operation.id);
   archives_.Hold(operation.id, operation.cluster, std::move(contents));

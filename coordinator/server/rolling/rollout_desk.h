@@ -37,7 +37,7 @@ class RolloutDesk : public Desk {
 
   // Both: `spec` names a known cluster; `done` is called once on the core, and what it answers with lives until then.
   // NOT_FOUND: the coordinator keeps no such archive.
-  void Plan(v1::DrillSpec spec, v1::PlanRolloutResponse* response, Done done);
+  void Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRolloutResponse* response, Done done);
   // As OperationDesk::Start. The archive cannot be removed from before this answers until the operation has ended.
   void Start(v1::DrillSpec spec, const std::string& request_id, v1::StartRolloutResponse* response, Done done);
 

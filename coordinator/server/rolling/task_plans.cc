@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/archive/release_kind.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/timing.h"
@@ -15,18 +16,45 @@ namespace {
 
 // Java is started twice for it, on a node that has other work.
 constexpr absl::Duration kComparisonTime = absl::Minutes(2);
+// A tree is downloaded and unpacked for it. The client waits a minute longer.
+constexpr absl::Duration kTreeComparisonTime = absl::Minutes(10);
 
 std::string ErrorOf(const v1::ActionResult& result) {
   return result.message().empty() ? "its agent did not answer" : result.message();
 }
 
+// A refusal counts for more than a comparison that could not be made.
+void SetNotTried(const std::string& why, v1::PlannedVisit* visit) {
+  if (visit->changes_error().empty()) visit->set_changes_error(absl::StrCat("not tried: ", why));
+}
+
+void AddComparison(const v1::RolloutPart& part, const v1::ActionResult& result, v1::PlannedVisit* visit) {
+  visit->mutable_changes()->MergeFrom(result.archive().changes());
+  visit->mutable_changes()->MergeFrom(result.archive().remarks());
+  if (result.outcome() == v1::ActionResult::OUTCOME_DONE) return;
+  // The rollout itself would have more time to unpack an archive, and could remove old releases to make room for it.
+  if (result.outcome() != v1::ActionResult::OUTCOME_REFUSED && !IsConfigurationPart(part)) {
+    return SetNotTried(ErrorOf(result), visit);
+  }
+  visit->set_changes_error(ErrorOf(result));
+}
+
+// Returns why the node cannot be asked about a file or tree, or an empty string.
+std::string WhyNotComparable(const ClusterView& view, const std::string& node) {
+  const HostView* const host = ConnectedNode(view, node);
+  if (host == nullptr) return "its agent is not connected";
+  // An older agent would stage the archive.
+  return host->compares_archives ? "" : "its agent is too old to check an archive beforehand; update it";
+}
+
 }  // namespace
 
-void MarkNotTried(v1::PlanRolloutResponse* response) {
+void MarkNotTried(bool compare_archives, v1::PlanRolloutResponse* response) {
   constexpr char kNotTried[] = "not tried: requires permission to start this rollout";
   const std::vector<v1::RolloutPart> parts = PartsOf(response->spec().rollout());
-  const bool compares =
-      std::any_of(parts.begin(), parts.end(), [](const v1::RolloutPart& part) { return IsConfigurationPart(part); });
+  const bool compares = std::any_of(parts.begin(), parts.end(), [compare_archives](const v1::RolloutPart& part) {
+    return IsConfigurationPart(part) || (compare_archives && part.kind() == v1::RELEASE_KIND_TREE);
+  });
   for (v1::PlannedVisit& visit : *response->mutable_visits()) {
     if (response->spec().rollout().has_task()) {
       visit.set_task_error(kNotTried);
@@ -56,24 +84,29 @@ void AskTaskPlans(Agents& agents, const ClusterView& view, const std::string& id
   }
 }
 
-void AskForChanges(Agents& agents, const ClusterView& view, const std::string& id, v1::PlanRolloutResponse* response,
-                   std::function<void()> done) {
+void AskForChanges(Agents& agents, const ClusterView& view, const std::string& id, bool compare_archives,
+                   v1::PlanRolloutResponse* response, std::function<void()> done) {
   const auto all = std::shared_ptr<void>(nullptr, [done = std::move(done)](void*) { done(); });
+  if (!ChangesArchive(response->spec())) return;
   for (int i = 0; i < response->visits_size(); ++i) {
     v1::PlannedVisit* const visit = response->mutable_visits(i);
     int number = 0;
     for (const v1::RolloutPart& part : PartsOf(response->spec().rollout())) {
       ++number;
-      if (!IsConfigurationPart(part)) continue;
+      if (!IsConfigurationPart(part)) {
+        if (!compare_archives) continue;
+        if (const std::string why = WhyNotComparable(view, visit->node()); !why.empty()) {
+          SetNotTried(why, visit);
+          continue;
+        }
+      }
       v1::Action action;
       *action.mutable_stage_archive() = StagingOf(view, response->spec(), visit->node(), part);
       action.mutable_stage_archive()->set_only_compare(true);
-      const auto answered = [visit, all](const v1::ActionResult& result) {
-        if (result.outcome() != v1::ActionResult::OUTCOME_DONE) return visit->set_changes_error(ErrorOf(result));
-        visit->mutable_changes()->MergeFrom(result.archive().changes());
-      };
+      const auto answered = [part, visit, all](const v1::ActionResult& result) { AddComparison(part, result, visit); };
       const std::string name = absl::StrCat(visit->node(), "/compare-", number);
-      const bool asked = agents.Look(view, visit->node(), id, name, action, kComparisonTime, answered);
+      const absl::Duration time = part.kind() == v1::RELEASE_KIND_TREE ? kTreeComparisonTime : kComparisonTime;
+      const bool asked = agents.Look(view, visit->node(), id, name, action, time, answered);
       if (!asked) visit->set_changes_error("its agent is not connected");
     }
   }

@@ -1,5 +1,5 @@
-// What nodes say beforehand of a rollout: what a maintenance task would do there, and what a configuration would
-// change.
+// What nodes say beforehand of a rollout: what a maintenance task would do there, what a configuration would
+// change, and what a tree would leave behind.
 #ifndef JETTYFLEET_COORDINATOR_SERVER_ROLLING_TASK_PLANS_H_
 #define JETTYFLEET_COORDINATOR_SERVER_ROLLING_TASK_PLANS_H_
 
@@ -14,15 +14,15 @@ namespace jettyfleet {
 
 // Says in `response` that the nodes were not asked. Their answers need programs to run, which is only for somebody who
 // may start the rollout.
-void MarkNotTried(v1::PlanRolloutResponse* response);
+void MarkNotTried(bool compare_archives, v1::PlanRolloutResponse* response);
 
 // Both ask all nodes of `response` at once and put their answers there, or why there is none. `done` is called once, on
 // the core; `response` lives until then. `id` is this question's, for the actions.
 void AskTaskPlans(Agents& agents, const ClusterView& view, const std::string& id, v1::PlanRolloutResponse* response,
                   std::function<void()> done);
-// The contents are held for the cluster meanwhile.
-void AskForChanges(Agents& agents, const ClusterView& view, const std::string& id, v1::PlanRolloutResponse* response,
-                   std::function<void()> done);
+// The contents are held for the cluster meanwhile. Files and trees are left out unless `compare_archives` is set.
+void AskForChanges(Agents& agents, const ClusterView& view, const std::string& id, bool compare_archives,
+                   v1::PlanRolloutResponse* response, std::function<void()> done);
 
 }  // namespace jettyfleet
 

@@ -1,17 +1,16 @@
-#include "agent/act/own_programs.h"
-
 #include <gmock/gmock.h>
+#include <google/protobuf/util/json_util.h>
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "agent/act/own_programs.h"
 #include "tests/agent/act/actor_fixture.h"
 #include "tests/testing/agent/scripted_runner.h"
 
 namespace jettyfleet {
 namespace {
 
-using testing::ElementsAre;
 using testing::HasSubstr;
 
 constexpr char kProgram[] = "jettyfleet-stager";
@@ -102,13 +101,16 @@ TEST_F(StagerTest, TheCommands) {
   EXPECT_EQ(switched.archive().previous_sha256(), "cc");
   EXPECT_EQ(switched.archive().moved_bytes(), 7u);
   EXPECT_THAT(Execute(Drop()), IsDone());
-  const std::string place = "--target=/srv/app.war --sha256=" + kDigest;
-  EXPECT_THAT(runner_.calls,
-              ElementsAre("jettyfleet-stager stage " + place +
-                              " --size=1000 --bytes-per-second=5 --keep=2 --pki=/etc/pki --coordinator=one:7411 "
-                              "--coordinator=two:7411",
-                          "jettyfleet-stager switch " + place + " --unit=jetty9 --before-us=1795435200000005",
-                          "jettyfleet-stager drop " + place));
+  const v1::Action sent[] = {Stage(), Switch(), Drop()};
+  ASSERT_EQ(runner_.calls.size(), std::size(sent));
+  const std::string command = "jettyfleet-stager run --state=" + directory_ +
+                              "/state --pki=/etc/pki --coordinator=one:7411 --coordinator=two:7411 --action=";
+  for (std::size_t index = 0; index < std::size(sent); ++index) {
+    ASSERT_THAT(runner_.calls[index], testing::StartsWith(command));
+    v1::Action passed;
+    ASSERT_TRUE(google::protobuf::util::JsonStringToMessage(runner_.calls[index].substr(command.size()), &passed).ok());
+    EXPECT_EQ(passed.DebugString(), sent[index].DebugString());
+  }
 }
 
 TEST_F(StagerTest, ItsRefusalIsTheActs) {

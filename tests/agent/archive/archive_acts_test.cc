@@ -159,7 +159,8 @@ class ArchiveActsTest : public testing::Test {
     std::vector<std::string> names;
     for (const auto& entry : fs::directory_iterator(Hidden())) {
       const std::string name = entry.path().filename().string();
-      if (name != "lock" && name != "digests") names.push_back(name);
+      const bool is_bookkeeping = name.ends_with("lock") || name.ends_with(".staged") || name == "reserve";
+      if (!is_bookkeeping && name != "digests") names.push_back(name);
     }
     return names;
   }
@@ -548,6 +549,18 @@ TEST_F(ArchiveActsTest, OlderVersionsGo) {
   EXPECT_THAT(InHidden(), ElementsAre(Name(versions[3])));
 }
 
+TEST_F(ArchiveActsTest, VersionsThatWereOnlyStagedDoNotDisplaceThePreviousOne) {
+  WriteBytes(target_, old_);
+  ASSERT_THAT(Stage(new_), IsDone());
+  ASSERT_THAT(Switch(new_), IsDone());
+  for (uint32_t seed = 10; seed < 14; ++seed) {
+    AwaitNextTick();
+    ASSERT_THAT(Stage(ZipOfAbout(1000, seed)), IsDone());
+  }
+  EXPECT_THAT(InHidden(),
+              UnorderedElementsAre(Name(new_), Name(old_), Name(ZipOfAbout(1000, 13)), Name(ZipOfAbout(1000, 12))));
+}
+
 TEST_F(ArchiveActsTest, WhatIsInPlaceIsKeptWhateverElseGoes) {
   WriteBytes(target_, old_);
   ASSERT_THAT(Stage(new_, /*keep=*/0), IsDone());
@@ -748,6 +761,7 @@ TEST_F(ArchiveActsTest, WrongTargets) {
   act.set_target(directory_ / "missing/app.war");
   EXPECT_THAT(Stage(act), IsRefused("there is no directory"));
   act.set_target("/srv/../etc/passwd");
+  act.set_kind(v1::RELEASE_KIND_FILE);
   EXPECT_THAT(Stage(act), IsRefused("is not a valid deployment path"));
 }
 

@@ -1,4 +1,6 @@
 // What a power cut leaves of a change of several files, on a folder of the test's own.
+#include "agent/archive/pending_switch.h"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -6,7 +8,6 @@
 #include <fstream>
 #include <string>
 
-#include "agent/archive/release_part.h"
 #include "agent/configuration/deployed_configuration.h"
 #include "tests/testing/files/temporary_directory.h"
 

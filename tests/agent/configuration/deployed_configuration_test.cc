@@ -143,7 +143,7 @@ TEST_F(DeployedConfigurationTest, ContentFromElsewhereIsNotTakenForTheNodesOwn) 
   const std::string content = SerializeConfiguration(set);
   const std::string sha256 = Sha256Hex(content);
   const ConfigurationStore store = *ConfigurationStore::Open(directory_ / "state", base_);
-  const auto part = store.OpenPart(sha256);
+  const auto part = PartFile::Open(store.folder() + "/download.part");
   ASSERT_TRUE(part.ok() && (*part)->Append(content).ok());
   EXPECT_EQ(store.Publish(**part, sha256).code(), absl::StatusCode::kInvalidArgument);
   EXPECT_FALSE(store.Read(sha256).ok());

@@ -67,6 +67,24 @@ TEST(ReleaseCheckTest, AProgramIsAFile) {
   EXPECT_EQ(Verdict("start", LaunchScript()), "file");
 }
 
+TEST(ReleaseCheckTest, ADownloadAroundATreesArchiveIsRefused) {
+  const std::string inner = Tree("a.tgz");
+  EXPECT_THAT(Verdict("a.zip", Pack("a.zip", {{"app.tgz", inner}})), HasSubstr("app.tgz"));
+  EXPECT_THAT(Verdict("a.tar", Pack("a.tar", {{"dist/app.zip", SmallZip()}, {"dist/app.zip.sha256", "x"}})),
+              HasSubstr("dist/app.zip"));
+  EXPECT_EQ(Verdict("a.zip", Pack("a.zip", {{"app.tgz", inner}}), v1::RELEASE_KIND_TREE), "tree");
+  EXPECT_EQ(Verdict("a.zip", Pack("a.zip", {{"samples.tgz", inner}, {"bin/run", "x"}})), "tree");
+}
+
+TEST(ReleaseCheckTest, AZipWithNamesInAnUnknownCodePageIsRefused) {
+  for (const char* const name : {"a.zip", "a.tar"}) {
+    const std::string verdict = Verdict(name, Pack(name, {{"app/\x9a"
+                                                           "bersicht.html",
+                                                           "x"}}));
+    EXPECT_THAT(verdict, HasSubstr(name == std::string("a.zip") ? "code page" : "tree"));
+  }
+}
+
 TEST(ReleaseCheckTest, AnyOtherTarOrZipIsATree) {
   for (const char* const name : {"a.tar", "a.tar.gz", "a.tgz", "a.tar.xz", "a.tar.bz2", "a.zip"}) {
     EXPECT_EQ(Verdict(name, Tree(name)), "tree") << name;

@@ -41,6 +41,9 @@ TEST(TreeArchiveTest, FindsTheTopDirectory) {
   EXPECT_EQ(Shape({{"nexus-3.70/bin/nexus", "x", 0755}, {"sonatype-work/nexus3/clean_cache"}}),
             "nexus-3.70|sonatype-work");
   EXPECT_EQ(Shape({{"jdk-17.0/bin/java", "x", 0755}, {"app/a.jar"}}), "|");
+  EXPECT_EQ(Shape({{"app/a"}, {"Thumbs.db"}}), "app|");
+  EXPECT_EQ(Shape({{"app-2.0/lib/a.jar"}, {"README.txt"}}), "app-2.0|README.txt");
+  EXPECT_EQ(Shape({{"app-2.0/lib/a.jar"}, {"application.yml"}}), "|");
 }
 
 TEST(TreeArchiveTest, AcceptsLinksThatStayInside) {

@@ -54,6 +54,23 @@ TEST(CheckFieldsTest, ReadsEveryKey) {
   EXPECT_EQ(read->checks(1).severity(), v1::SEVERITY_UNSPECIFIED) << "silenced, and it does not matter here until when";
 }
 
+TEST(CheckFieldsTest, ALinkLeadsFromInsideATreeToOutsideIt) {
+  const auto read = [](const std::string& links) {
+    return ParseDescription(absl::StrReplaceAll(kFull, {{"min_free_percent: 10", "links: {" + links + "}"},
+                                                        {"[/srv/app.war]", "[/opt/app/]"}}),
+                            "f");
+  };
+  const auto good = read("/opt/app/data: /opt/app-shared/data, /opt/app/conf/site.ini: /etc/site.ini");
+  ASSERT_TRUE(good.ok()) << good.status();
+  EXPECT_EQ(good->resources(0).paths().links().at("/opt/app/data"), "/opt/app-shared/data");
+  for (const char* const bad :
+       {"data: /srv/data", "/opt/app: /srv/data", "/opt/other/data: /srv/data", "/opt/app/a: a",
+        "/opt/app/data: /opt/app/var", "/opt/app/../data: /srv/data", "/opt/app/data: ''",
+        "/opt/app/a: /srv/a, /opt/app/a/b: /srv/b", "/opt/app/a: /srv/a, /opt/app/a/: /srv/b"}) {
+    EXPECT_THAT(std::string(read(bad).status().message()), testing::HasSubstr("paths.links")) << bad;
+  }
+}
+
 TEST(CheckFieldsTest, HowAnInstanceIsAsked) {
   const auto read = [](const std::string& keys) {
     return ParseDescription(absl::StrReplaceAll(kFull, {{"port: 8080,", absl::StrCat("port: 8080, ", keys, ",")}}), "f");
@@ -128,7 +145,7 @@ TEST(CheckFieldsTest, EveryMistakeNamesFileLineKeyAndReason) {
       {"min_free_percent: 10", "min_free_percent: 100",
        R"(f.yaml:8:38: key "resources[0].paths.min_free_percent": 100 is out of range; use 0 to 99)"},
       {"min_free_percent: 10", "min_free: 10",
-       R"("min_free": is not recognised; valid keys are local, shared, volatile, min_free_percent)"},
+       R"("min_free": is not recognised; valid keys are local, shared, volatile, links, min_free_percent)"},
       {"store_address: 'db-01:5432'", "store_address: db-01",
        R"(f.yaml:9:52: key "resources[0].sessions.store_address": must be HOST:PORT; put an IPv6 address in brackets)"},
       {"store: jdbc", "store: memory", R"(key "resources[0].sessions.store_address": applies only to network stores)"},

@@ -364,6 +364,29 @@ TEST_F(ArchiveDeskTest, OnlyItsOwnClusterFetchesWhatARolloutBrings) {
   EXPECT_CODE(store_->OpenFetch(fetch, "blue").status(), kPermissionDenied, "no running rollout");
 }
 
+TEST_F(ArchiveDeskTest, ARolloutOfATreeLetsItsNodesFetchOtherVersionsOfThatTreeOnly) {
+  const auto push = [this](const std::string& name, const std::string& content, v1::ReleaseKind kind) {
+    v1::PushHeader header = HeaderOf(content, content);
+    header.set_name(name);
+    header.set_kind(kind);
+    ASSERT_TRUE(store_->Push(header, content).ok());
+  };
+  const auto may_fetch = [this](const std::string& content, const std::string& cluster) {
+    v1::FetchArchiveRequest fetch;
+    fetch.set_sha256(Sha256Of(content));
+    return store_->OpenFetch(fetch, cluster).ok();
+  };
+  push("shop", "old", v1::RELEASE_KIND_TREE);
+  push("shop", "new", v1::RELEASE_KIND_TREE);
+  push("shop", "jar", v1::RELEASE_KIND_FILE);
+  push("bank", "other", v1::RELEASE_KIND_TREE);
+  store_->desk().Hold("r-1", "blue", {Sha256Of("new")});
+  EXPECT_TRUE(may_fetch("old", "blue"));
+  EXPECT_FALSE(may_fetch("old", "green"));
+  EXPECT_FALSE(may_fetch("jar", "blue"));
+  EXPECT_FALSE(may_fetch("other", "blue"));
+}
+
 TEST_F(ArchiveDeskTest, PartsOfLongAgoGo) {
   ASSERT_TRUE(store_->Begin(HeaderOf("1", zip_)).ok());
   // The fake clock is far from the file's own time: a day before it, and then after.

@@ -736,6 +736,28 @@ TEST(Checks, EachRowIsJudgedAsItSays) {
   }
 }
 
+TEST(Checks, NoRolloutIsRecommendedForAFileThatTheApplicationMayHaveWritten) {
+  const auto finding_with = [](const std::string& path) {
+    HealthyCluster cluster;
+    cluster.described().mutable_paths()->add_volatile_("/opt/shop/cache");
+    for (const auto& [node, host] : cluster.hosts) {
+      v1::TreeFact* const tree = cluster.inspected(node).add_archives();
+      tree->set_root("/opt/shop");
+      tree->add_files()->set_path(path);
+      tree->mutable_files(0)->set_sha256(node);
+    }
+    for (const v1::Finding& finding : JudgeChecks(cluster.Input())) {
+      if (finding.id() == "identity.archives") return finding;
+    }
+    return v1::Finding();
+  };
+  EXPECT_THAT(finding_with("lib/shop.jar").remedy(), HasSubstr("rollout start"));
+  EXPECT_THAT(finding_with("data/orders.db").remedy(),
+              testing::AllOf(HasSubstr("/opt/shop/data/orders.db"), testing::Not(HasSubstr("rollout start"))));
+  EXPECT_EQ(finding_with("logs/shop.txt").passed(), kYes);
+  EXPECT_EQ(finding_with("cache/index").passed(), kYes);
+}
+
 TEST(Checks, WhereAnInstanceFailsAReplacedArchiveIsNamedFirst) {
   HealthyCluster cluster;
   RollOut(cluster, "77");

@@ -70,7 +70,8 @@ class RolloutDeskTest : public testing::Test {
     return spec;
   }
   absl::Status Plan(const v1::DrillSpec& spec) {
-    return Await([&](RolloutDesk::Done done) { rollouts_.Plan(spec, &plan_, std::move(done)); });
+    return Await(
+        [&](RolloutDesk::Done done) { rollouts_.Plan(spec, /*compare_archives=*/false, &plan_, std::move(done)); });
   }
   absl::Status Start(const v1::DrillSpec& spec) {
     return Await([&](RolloutDesk::Done done) { rollouts_.Start(spec, "q-1", &started_, std::move(done)); });

@@ -50,6 +50,7 @@ GUARDS = {
     "power_cut": "coordinator/journal agent/archive agent/act/lease common/haproxy",
     "prober": "agent/observe common/http",
     "real_applications": f"{RELEASES} agent/inspect",
+    "tree_data": RELEASES,
     "recover": "coordinator/recover coordinator/server/recover agent/observe",
     "rendered": "common/render common/haproxy agent/haproxy",
     "rollouts": RELEASES,

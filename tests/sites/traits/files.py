@@ -94,6 +94,28 @@ def release_is_a_tree(site: Site) -> None:
     _outside_the_base(site)
 
 
+@trait(one_of="archive", only_for=RELEASES, not_with={"zip-around-the-archive": "a tree may hold any file"})
+def tree_with_logs_and_links(site: Site) -> None:
+    """The application logs into its tree, and its uploads are a link into `shared` (Capistrano's manual)."""
+    release_is_a_tree(site)
+    site.jetty.before_chown += [
+        "mkdir -p /srv/application/shared/uploads /srv/application/current/logs",
+        "echo started > /srv/application/current/logs/application.log",
+        "ln -s /srv/application/shared/uploads /srv/application/current/uploads",
+    ]
+    site.of_resource.append("paths: {links: {/srv/application/current/uploads: /srv/application/shared/uploads}}")
+
+
+@trait(one_of="archive", only_for=RELEASES, not_with={"zip-around-the-archive": "a tree may hold any file"})
+def database_in_the_tree(site: Site) -> None:
+    """The application keeps a database file below its installation (sismics/reader#41)."""
+    release_is_a_tree(site)
+    data, outside = "/srv/application/current/data", "/srv/application/data"
+    site.before_operation += [Meanwhile(node, f"mkdir {data}; date > {data}/orders.db") for node in site.nodes]
+    remedy = [Meanwhile(node, f"mv {data} {outside}; ln -s {outside} {data}") for node in site.nodes]
+    site.true_causes.append(Cause(r"data/orders\.db", remedy))
+
+
 def _outside_the_base(site: Site) -> None:
     site.jetty.gone.append("rm -rf /srv/application")
     allow = """echo 'archives-below = "/srv/application"' >> /etc/jettyfleet/agent.conf"""

@@ -19,6 +19,8 @@ struct Packed {
   std::string symlink;
   std::string hardlink;
   mode_t type = AE_IFREG;
+  // In a tar, the zeros at both ends of the content become holes.
+  bool has_holes = false;
 };
 
 inline constexpr time_t kPackedTime = 1'600'000'000;
@@ -43,6 +45,12 @@ inline std::string Pack(const std::string& name, const std::vector<Packed>& memb
     archive_entry_set_size(entry, static_cast<la_int64_t>(member.content.size()));
     if (!member.symlink.empty()) archive_entry_set_symlink(entry, member.symlink.c_str());
     if (!member.hardlink.empty()) archive_entry_set_hardlink(entry, member.hardlink.c_str());
+    if (member.has_holes) {
+      const std::size_t end = member.content.find_last_not_of('\0') + 1;
+      const std::size_t start = end == 0 ? member.content.size() : member.content.find_first_not_of('\0');
+      archive_entry_sparse_add_entry(entry, static_cast<la_int64_t>(start),
+                                     static_cast<la_int64_t>(end == 0 ? 0 : end - start));
+    }
     archive_write_header(writer, entry);
     archive_write_data(writer, member.content.data(), member.content.size());
     archive_entry_free(entry);

@@ -1,0 +1,25 @@
+// Finds out whether something else on this host still uses a release.
+#ifndef JETTYFLEET_AGENT_ARCHIVE_RELEASE_USERS_H_
+#define JETTYFLEET_AGENT_ARCHIVE_RELEASE_USERS_H_
+
+#include <set>
+#include <string>
+#include <vector>
+
+namespace jettyfleet {
+
+// All paths here are absolute and have no links. This process does not count as a user.
+
+// Names a process, mount or symbolic link that uses `release` or something below it, or returns an empty string. Links
+// are looked for in the upper levels of `link_directories`, and of the directories in which sites install applications.
+std::string FindUserOfRelease(const std::string& release, const std::vector<std::string>& link_directories);
+
+// Returns the files below `tree` that a process has open for writing.
+std::set<std::string> FilesOpenForWriting(const std::string& tree);
+
+// Returns the mount points below `tree`, the innermost first.
+std::vector<std::string> MountPointsBelow(const std::string& tree);
+
+}  // namespace jettyfleet
+
+#endif  // JETTYFLEET_AGENT_ARCHIVE_RELEASE_USERS_H_
