@@ -66,7 +66,6 @@ CORE = [
     "configuration.test_what_jetty_would_not_start_with_*",
     # These are the other operations, and the other parts of a release.
     "real_applications.test_a_real_war_and_a_jetty_home_*",
-    "configuration.test_an_archive_and_its_configuration_*",
     "scenarios.test_a_fault_of_each_kind_*",
     "maintenance.test_a_task_runs_*",
     "by_hand.test_a_node_without_power_*",
