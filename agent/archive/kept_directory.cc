@@ -138,8 +138,9 @@ absl::Status KeptDirectory::WithRealPaths(const absl::Status& status) const {
 absl::Status KeptDirectory::Lock(absl::Duration timeout) {
   if (lock_.ok()) return absl::OkStatus();
   absl::StatusOr<UniqueFd> lock = LockFile(kLockFile, timeout);
-  if (lock.ok()) lock_ = *std::move(lock);
-  return lock.status();
+  if (!lock.ok()) return lock.status();
+  lock_ = *std::move(lock);
+  return absl::OkStatus();
 }
 
 absl::StatusOr<UniqueFd> KeptDirectory::LockFile(const std::string& name, absl::Duration timeout) const {
