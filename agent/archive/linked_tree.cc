@@ -239,7 +239,7 @@ class LinkedTree final : public LinkedRelease {
     const std::string real_path = RealPathOf(deployed_.get());
     if (deployed_.ok() && (!deployed_tree_.has_value() || deployed_tree_->real_path != real_path)) {
       std::optional<TreeRecord> record = ReadTreeRecord(TreeRecordPath(kept_, real_path), limits.max_entries);
-      // Each staging judges an installation of the site's anew, and the switch uses what it has recorded.
+      // In a tree that the site has installed, each staging guesses the site's files again; the switch uses that guess.
       const bool is_guessed = limits.max_entries == kMaxTreeEntries && !(record.has_value() && record->is_unpacked);
       if (is_guessed) record.reset();
       absl::StatusOr<SurveyedTree> surveyed = SurveyTree(deployed_.get(), record, limits);

@@ -32,7 +32,7 @@ absl::Status Complete(const v1::SwitchArchive& act, const StagerPlaces& places) 
     absl::StatusOr<std::unique_ptr<ReleasePart>> opened = OpenPart(part, places, SystemWrite(), /*create=*/false);
     if (!opened.ok()) return opened.status();
     if (absl::Status locked = (*opened)->Lock(); !locked.ok()) return locked;
-    // What lies ready needs no space any more, and may be all.
+    // Putting a prepared part in place needs no disk space, and may already complete its switch.
     if (!(*opened)->IsAtomic()) {
       if (absl::Status put = (*opened)->Put(""); !put.ok()) return put;
     }

@@ -34,7 +34,7 @@ class PendingSwitch {
   absl::Status (*const reload_)();
 };
 
-// What was interrupted on this node, by its record.
+// Returns the switches that were interrupted on this node, as their records describe them.
 absl::StatusOr<std::vector<v1::SwitchArchive>> PendingSwitches(const StagerPlaces& places);
 
 // Completes them all. An error: files are neither all old nor all new, and their unit must not start.

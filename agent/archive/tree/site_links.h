@@ -15,7 +15,7 @@ namespace jettyfleet {
 // Maps the path of each link in a tree to its text.
 using TreeLinks = std::map<std::string, std::string>;
 
-// What the site had where a link is placed gets this text and a number appended to its name.
+// If a link takes the place of the site's files, they are renamed with this text and a number as a suffix.
 inline constexpr char kDisplacedMark[] = ".before-link-";
 
 // Judges by the text alone. `top` is the real path of the tree that has the link at `path`.
