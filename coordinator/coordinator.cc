@@ -396,6 +396,12 @@ class Parts final : public Coordinator {
     CollectTroubles();
   }
 
+  // A site may deploy with its own tools while a node is out, and a catch-up must not undo that.
+  void BringUpToDate(const std::string& cluster, const HeldBackNode& node, const Desk::Done& done) {
+    if (!installations_.HasMissedNothing(cluster, node)) return rollouts_.CatchUp(cluster, node, done);
+    rollouts_.CatchUpOrKeepFiles(cluster, node, done);
+  }
+
   void CollectTroubles() {
     std::vector<std::string> troubles;
     const auto look = [&troubles](absl::string_view what, const absl::Status& problem) {
@@ -497,7 +503,7 @@ class Parts final : public Coordinator {
   DocumentDesk documents_{desk_, agents_};
   RouteDesk routes_{desk_, changes_, look_};
   RecoverDesk recover_{desk_, agents_, changes_, claims_, events_};
-  CatchUpDesk catch_ups_{desk_, agents_, claims_, events_, std::bind_front(&RolloutDesk::CatchUp, &rollouts_)};
+  CatchUpDesk catch_ups_{desk_, agents_, claims_, events_, std::bind_front(&Parts::BringUpToDate, this)};
   Suspicions suspicions_{registry_, agents_, events_};
   StrayDesk strays_{desk_, agents_, journal_, claims_, events_};
   HostsOut hosts_out_{desk_, agents_, journal_, notes_, claims_, events_};
@@ -602,19 +608,15 @@ class Parts final : public Coordinator {
        .coordinator = [this] { return CoordinatorHostsText(standbys_.Describe()); }}};
 
   const std::vector<std::unique_ptr<grpc::Service>> services_ =
-      MakeDeskServices(core_, gate_, {registry_,    store_,
-                                      claims_,      access_,
-                                      judge_,       applies_,
-                                      changes_,     checks_,
-                                      directories_, documents_,
-                                      dry_runs_,    events_,
-                                      fleet_,       notices_,
-                                      operations_,  pages_,
-                                      rollouts_,    routes_,
-                                      schedules_,   standbys_,
-                                      quarantines_, hosts_out_,
-                                      waves_,       years_,
-                                      ListOfChecks, std::bind_front(&Parts::DescribePage, this)});
+      MakeDeskServices(core_, gate_, {registry_,  store_,       claims_,
+                                      access_,    judge_,       applies_,
+                                      changes_,   checks_,      directories_,
+                                      documents_, dry_runs_,    events_,
+                                      fleet_,     notices_,     operations_,
+                                      pages_,     rollouts_,    routes_,
+                                      schedules_, standbys_,    quarantines_,
+                                      hosts_out_, catch_ups_,   waves_,
+                                      years_,     ListOfChecks, std::bind_front(&Parts::DescribePage, this)});
   AgentService agent_service_{core_, gate_, agents_};
   ArchiveService archive_service_{gate_, archives_, std::bind_front(&AccessJudge::MayRemove, &judge_)};
   FetchService fetch_service_{gate_, archives_};

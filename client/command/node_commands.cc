@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
+#include "common/finding_subjects.h"
 #include "common/pacemaker_versions.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
@@ -24,7 +25,11 @@ std::string WhatIsMissing(const v1::ClusterStatus& cluster, const std::string& n
   for (const v1::QuarantinedNode& quarantine : cluster.quarantined()) {
     if (quarantine.node() == node) return absl::StrCat("the health check and smoke test of ", quarantine.resource());
   }
-  return cluster.unplanned_problems().empty() ? "" : cluster.unplanned_problems(0);
+  for (const std::string& problem : cluster.unplanned_problems()) {
+    // Waiting does not end a difference between the nodes' releases.
+    if (!problem.starts_with(kReleasesSubject)) return problem;
+  }
+  return "";
 }
 
 // Returns true after printing the problem if the node has failed a smoke test.
@@ -41,6 +46,23 @@ bool ReportFailedSmokeTest(Session& session, const v1::ClusterStatus& cluster, c
     return true;
   }
   return false;
+}
+
+// Returns an empty report if there is none, or if it cannot be read.
+v1::OperationReport NewestOperationOf(Session& session, const std::string& cluster) {
+  v1::GetOperationRequest request;
+  request.set_cluster(cluster);
+  v1::OperationReport report;
+  return session.Call(&FleetStub::GetOperation, request, &report).ok() ? report : v1::OperationReport();
+}
+
+bool IsCatchUpOf(const v1::OperationReport& report, const std::string& node) {
+  const v1::DrillSpec& spec = report.spec();
+  return spec.rollout().catches_up() && spec.nodes_size() == 1 && spec.nodes(0) == node;
+}
+
+bool HasReplacedFiles(const v1::OperationReport& catch_up) {
+  return catch_up.nodes_size() == 1 && !catch_up.nodes(0).release().before_sha256().empty();
 }
 
 // Returns an empty status if the cluster cannot be read. The request that follows then reports why.
@@ -115,6 +137,7 @@ ExitCode RunNodeBack(Session& session, const Arguments& arguments) {
   v1::ReturnNodeResponse response;
   auto request = RequestOf<v1::ReturnNodeRequest>(arguments);
   request.set_skip_smoke_test(arguments.skip_smoke_test);
+  const std::string earlier_operation = NewestOperationOf(session, arguments.cluster).id();
   const grpc::Status returned = session.Call(&FleetStub::ReturnNode, request, &response);
   if (!returned.ok()) return session.FailMutation(returned, "jettyfleet status");
   if (response.is_load_balancer()) return RunVerify(session, {.cluster = response.cluster()});
@@ -130,9 +153,19 @@ ExitCode RunNodeBack(Session& session, const Arguments& arguments) {
     const std::string now = !looked.ok()                ? looked.error_message()
                             : status.clusters().empty() ? "the cluster is unknown"
                                                         : WhatIsMissing(status.clusters(0), node);
+    const v1::OperationReport newest = NewestOperationOf(session, response.cluster());
+    const bool has_caught_up = newest.id() != earlier_operation && IsCatchUpOf(newest, node);
+    if (has_caught_up && now.empty() && HasReplacedFiles(newest) && !session.json()) {
+      session.console().out << "note: " << Harmless(newest.id()) << " has replaced the release on " << Harmless(node)
+                            << " with that of the other nodes" << std::endl;
+    }
     // Somebody else's node may still be out.
     if (now.empty() && !status.clusters(0).planned().empty()) break;
     if (now.empty()) return RunVerify(session, {.cluster = response.cluster()});
+    if (has_caught_up &&
+        (newest.state() == v1::OPERATION_STATE_REFUSED || newest.state() == v1::OPERATION_STATE_FAILED)) {
+      return FailWith(session.console(), absl::StrCat(node, " may not serve yet: ", newest.reason()), kExitNo);
+    }
     if (now != missing && !session.json()) session.console().out << "waiting: " << Harmless(now) << std::endl;
     missing = now;
   }

@@ -150,6 +150,7 @@ std::string RolloutWords(const v1::RolloutSpec& rollout) {
   // What nobody names any more is known by its digest.
   const std::string what = rollout.name().empty() ? absl::StrCat("release ", rollout.sha256().substr(0, kDigestShown))
                                                   : absl::StrCat(rollout.name(), " ", rollout.version(), AlsoWords(rollout));
+  if (rollout.catches_up() && !rollout.back_to().empty()) return "return with the site's own release";
   return rollout.catches_up() ? absl::StrCat("catch-up to ", what) : what;
 }
 

@@ -20,6 +20,7 @@
 #include "coordinator/server/fleet/fleet_desk.h"
 #include "coordinator/server/notice/notice_desk.h"
 #include "coordinator/server/page/page_desk.h"
+#include "coordinator/server/rolling/catch_up_desk.h"
 #include "coordinator/server/rolling/dry_run_desk.h"
 #include "coordinator/server/rolling/hosts_out.h"
 #include "coordinator/server/rolling/operation_desk.h"
@@ -59,6 +60,7 @@ struct Desks {
   StandbyDesk& standbys;
   QuarantineKeeper& quarantines;
   HostsOut& hosts_out;
+  CatchUpDesk& catch_ups;
   WaveDesk& waves;
   YearDesk& years;
   // All checks that there are, in words.

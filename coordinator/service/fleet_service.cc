@@ -251,8 +251,13 @@ class FleetService final : public DeskService<v1::FleetService> {
       Once(call, checked, request->request_id(), response, [&](const Done& done) {
         const std::string& cluster = response->cluster();
         response->set_is_load_balancer(desks_.hosts_out.IsBalancer(cluster, request->node()));
-        if (!response->is_load_balancer()) return desks_.quarantines.ReturnNode(cluster, *request, call.who, done);
-        done(desks_.hosts_out.ReturnBalancer(cluster, request->node(), call.who));
+        if (response->is_load_balancer())
+          return done(desks_.hosts_out.ReturnBalancer(cluster, request->node(), call.who));
+        const bool catches_up = desks_.catch_ups.TryAgain(cluster, request->node());
+        // A node that only waits for its catch-up is neither out nor in quarantine, which is no error then.
+        desks_.quarantines.ReturnNode(cluster, *request, call.who, [catches_up, done](const absl::Status& returned) {
+          done(catches_up ? absl::OkStatus() : returned);
+        });
       });
     });
   }

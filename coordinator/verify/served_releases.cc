@@ -6,6 +6,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/finding_subjects.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/verify/judge.h"
 
@@ -44,7 +45,7 @@ void JudgeServedReleases(const ClusterView& view, std::vector<v1::VerifyFinding>
   const HostView* const dc = DcView(view);
   if (dc == nullptr || !dc->report.has_cib()) return;
   for (const v1::ResourceDescription& resource : view.description.resources()) {
-    const std::string subject = absl::StrCat("releases of ", resource.name());
+    const std::string subject = absl::StrCat(kReleasesSubject, resource.name());
     // During an operation, a node's page and its mark may have been read on either side of a switch.
     const std::string versions = FindLock(*dc) == nullptr ? UnexplainedVersions(view, *dc, resource) : "";
     if (!versions.empty()) {

@@ -72,6 +72,35 @@ TEST(FeatureInvariants, DataThatIsWrittenBeforeANodesTurnIsNotLeftBehind) {
   }
 }
 
+TEST(CatchUp, InstallsOnlyWhatAServingNodeHas) {
+  const struct {
+    std::vector<std::string> sites_own_on;
+    const char* archive;
+    v1::OperationState outcome;
+  } cases[] = {
+      {{}, kSimNew, v1::OPERATION_STATE_PASSED},
+      {{"node-03"}, kSimNew, v1::OPERATION_STATE_PASSED},
+      {{"node-01", "node-03"}, kSimNew, v1::OPERATION_STATE_PASSED},
+      {{"node-01", "node-02", "node-03"}, kSimSitesOwn, v1::OPERATION_STATE_PASSED},
+      {{"node-01", "node-02"}, kSimOld, v1::OPERATION_STATE_REFUSED},
+  };
+  for (const auto& one : cases) {
+    // The coordinator dies after each of the first records in turn. Zero stands for a run without that.
+    for (int append = 0; append < 14; ++append) {
+      SCOPED_TRACE(testing::Message() << testing::PrintToString(one.sites_own_on) << ", record " << append);
+      SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
+                      .rollout = SimSetup::Rollout::kCatchUp,
+                      .targets = {"node-03"},
+                      .sites_own_on = one.sites_own_on});
+      if (append > 0) world.KillAtAppend(append, /*before=*/false, absl::Seconds(3));
+      world.Run();
+      EXPECT_EQ(world.outcome(), one.outcome);
+      EXPECT_EQ(world.cluster().node("node-03").archive, one.archive);
+      EXPECT_EQ(world.cluster().Serves("node-03"), one.outcome == v1::OPERATION_STATE_PASSED);
+    }
+  }
+}
+
 TEST(FeatureInvariants, APassedRolloutAllowsOnlyItsOwnRelease) {
   SimSetup setup = {.scenario = v1::SCENARIO_ROLLOUT, .few_answers = true};
   EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());

@@ -23,6 +23,7 @@ inline constexpr char kSimSecondArchive[] = "/srv/admin.war";
 inline constexpr char kSimJar[] = "/srv/driver.jar";
 inline constexpr char kSimTree[] = "/opt/jetty";
 inline constexpr char kSimConfiguration[] = "/srv/jetty-base";
+inline constexpr char kSimSitesOwn[] = "6666666666666666666666666666666666666666666666666666666666666666";
 
 struct SimSetup {
   uint64_t seed = 1;
@@ -98,6 +99,8 @@ struct SimSetup {
   absl::Duration site_data_after;
   // The operator has started the rollout with --leave-files-behind.
   bool leaves_files_behind = false;
+  // Before a catch-up, the site has put kSimSitesOwn on these nodes with its own tools.
+  std::vector<std::string> sites_own_on;
   // The probe sends this many requests in a second.
   int requests_per_second = 4;
   // The operation wants its usual number of answers, and a rollout compares latencies, although few answers come.

@@ -119,6 +119,7 @@ SimWorld::SimWorld(const SimSetup& setup)
   cluster_.migration_threshold = setup.migration_threshold;
   if (setup.rollout == SimSetup::Rollout::kBack) GiveNew(setup.targets, &cluster_);
   if (setup.rollout == SimSetup::Rollout::kCatchUp) HoldBack(setup.targets, &cluster_);
+  for (const std::string& node : setup.sites_own_on) cluster_.Redeploy(node, kSimSitesOwn);
   for (const std::string& node : setup.sick) {
     cluster_.BreakHttp(node, absl::InfiniteDuration());
     if (setup.rollout != SimSetup::Rollout::kRestart) cluster_.Redeploy(node, kSimSick);

@@ -21,6 +21,7 @@
 #include "coordinator/rolling/steps/check_task.h"
 #include "coordinator/rolling/steps/clear_failures.h"
 #include "coordinator/rolling/steps/clear_fault_failures.h"
+#include "coordinator/rolling/steps/compare_with_serving.h"
 #include "coordinator/rolling/steps/disable_servers.h"
 #include "coordinator/rolling/steps/drain.h"
 #include "coordinator/rolling/steps/end_disruption.h"
@@ -295,7 +296,7 @@ Procedure CatchUp() {
   return {
       .kind = OperationKind::kCatchUp,
       .name = "catch-up",
-      .preparation = {&kPlanNodesStep, &kStageReleaseStep},
+      .preparation = {&kPlanNodesStep, &kCompareWithServingStep, &kStageReleaseStep},
       .per_node = {
           &kAwaitHeldBackStep,
           &kSwitchHeldBackStep, &kMarkReleaseStep,

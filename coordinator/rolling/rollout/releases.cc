@@ -107,7 +107,10 @@ v1::MarkReleases MarkOne(const StepContext& context, const Part& part, const std
   v1::MarkReleases marks = Start(context, part);
   v1::NodeMark* const marked = marks.add_nodes();
   marked->set_node(node);
-  marked->set_release(ContentFor(context.op.spec, node, part.target));
+  // A node that keeps the site's own files gets the same mark as the others, because the rule allows no other.
+  const v1::RolloutSpec& rollout = context.op.spec.rollout();
+  marked->set_release(rollout.catches_up() ? PartsOf(rollout)[part.number].sha256()
+                                           : ContentFor(context.op.spec, node, part.target));
   return marks;
 }
 

@@ -13,6 +13,7 @@
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
+#include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/rollout/site_files.h"
 #include "coordinator/rolling/timing.h"
 
@@ -215,6 +216,9 @@ v1::NodeRelease ReleaseOf(const Operation& operation, const std::string& node, c
 
 std::vector<std::string> ReleaseRemarks(const Operation& operation) {
   if (!ChangesArchive(operation.spec)) return {};
+  if (KeepsItsFiles(operation)) {
+    return {absl::StrCat(operation.nodes.front(), " keeps its files, which jettyfleet did not deploy")};
+  }
   std::vector<std::string> changed;
   std::vector<std::string> others;
   std::vector<std::string> unknown;

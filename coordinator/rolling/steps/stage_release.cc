@@ -16,16 +16,11 @@
 #include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
+#include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
-
-absl::Duration StagingTimeout(const v1::RolloutSpec& rollout) {
-  uint64_t size = 0;
-  for (const v1::RolloutPart& part : PartsOf(rollout)) size += part.size();
-  return std::min(StagingTime(size, rollout.bytes_per_second()), kLongestStaging);
-}
 
 // Agents of earlier versions take everything but a WAR for a configuration, and refuse it as one.
 const char* UpdateAdvice(const v1::RolloutPart& part, const v1::ActionResult& result) {
@@ -48,6 +43,7 @@ StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* c
 }
 
 StepResult StageRelease(StepContext* context) {
+  if (KeepsItsFiles(context->op)) return StepResult::Done();
   // A node that a repair has skipped may come back at any time. It is staged only while no other node is out.
   const NodeRun* const current = context->op.Current();
   if (current != nullptr && current->step > v1::NODE_STEP_GATE) return StepResult::Done();
@@ -71,6 +67,12 @@ StepResult StageRelease(StepContext* context) {
 }
 
 }  // namespace
+
+absl::Duration StagingTimeout(const v1::RolloutSpec& rollout) {
+  uint64_t size = 0;
+  for (const v1::RolloutPart& part : PartsOf(rollout)) size += part.size();
+  return std::min(StagingTime(size, rollout.bytes_per_second()), kLongestStaging);
+}
 
 StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part, const std::string& purpose,
                             StepContext* context) {

@@ -10,6 +10,8 @@ namespace jettyfleet {
 
 extern const OperationStep kStageReleaseStep;
 
+absl::Duration StagingTimeout(const v1::RolloutSpec& rollout);
+
 // Has the node stage `part`, unless it has done so for `purpose`. The step fails if the node refuses.
 StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part, const std::string& purpose,
                             StepContext* context);

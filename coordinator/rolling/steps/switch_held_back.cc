@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/rollout/catch_up.h"
+#include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/steps/switch_release.h"
 #include "coordinator/rolling/timing.h"
 
@@ -13,6 +14,7 @@ namespace jettyfleet {
 namespace {
 
 StepResult SwitchReleaseWhileRuleBlocksInstance(const NodeRun& run, StepContext* context) {
+  if (KeepsItsFiles(context->op)) return StepResult::Done("the node keeps the site's own files");
   // If the release rule keeps the instance stopped, it stays down for the whole switch: the rule does not expire, and
   // the cluster's lock keeps other operations from changing it.
   std::optional<absl::Time> down_until;

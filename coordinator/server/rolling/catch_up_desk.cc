@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
@@ -91,6 +92,17 @@ void CatchUpDesk::Step(const std::string& cluster) {
     tried_[key] = now;
     return Begin(cluster, node);
   }
+}
+
+bool CatchUpDesk::TryAgain(const std::string& cluster, const std::string& node) {
+  const ClusterView* const view = registry_.Find(cluster);
+  if (view == nullptr) return false;
+  const auto is_the_node = [&node](const HeldBackNode& held_back) { return held_back.node == node; };
+  if (absl::c_none_of(NodesToCatchUp(*view), is_the_node)) return false;
+  const std::string prefix = absl::StrCat(cluster, "/", node, "/");
+  std::erase_if(tried_, [&prefix](const auto& tried) { return tried.first.starts_with(prefix); });
+  OnChanged(cluster);
+  return true;
 }
 
 void CatchUpDesk::Begin(const std::string& cluster, const HeldBackNode& node) {

@@ -38,6 +38,9 @@ class CatchUpDesk : public Desk {
   // The cluster's view has changed. Decides nothing before it returns.
   void OnChanged(const std::string& cluster) { steps_.Post(cluster, pauses_.look); }
 
+  // Ends the wait after an attempt that did not help. Returns false if the node is not waiting for a catch-up.
+  bool TryAgain(const std::string& cluster, const std::string& node);
+
  private:
   void Step(const std::string& cluster);
   void Begin(const std::string& cluster, const HeldBackNode& node);

@@ -17,6 +17,8 @@ namespace jettyfleet {
 namespace {
 
 constexpr char kInstallationNotes[] = "installation/";
+// The keys continue with CLUSTER/NODE/RESOURCE, and the values are "INSTALLATION SHA256".
+constexpr char kRemovedMarkNotes[] = "removed-mark/";
 // A node that merely reboots keeps its marks, so that it needs no coordinator to serve again.
 constexpr absl::Duration kLongerThanAReboot = absl::Minutes(5);
 constexpr absl::Duration kInstallationPoll = absl::Seconds(5);
@@ -146,12 +148,24 @@ bool InstallationKeeper::HandleAbsence(const ClusterView& view, const v1::Cluste
     if (FindReleaseRule(*DcView(view), mark)->allowed_size() != 1) continue;
     // One mark is enough to keep the instance off. A catch-up then leaves alone what a person has configured meanwhile.
     if (MayAct(view.cluster, *node) && (is_out || clock_.WallNow() - node->gone_since >= kLongerThanAReboot)) {
+      const std::string key = absl::StrCat(view.cluster, "/", member.name());
+      const absl::Status noted =
+          notes_.Change({{absl::StrCat(kRemovedMarkNotes, key, "/", resource.name()),
+                          absl::StrCat(trusted_.contains(key) ? trusted_.at(key) : "", " ", parts.front().sha256)}});
+      if (!noted.ok()) LogWarning(absl::StrCat("the release of ", key, " could not be stored: ", noted.message()));
       RemoveMarks(view, ReleaseOfParts(member.name(), resource.name(), {parts.front()}),
                   "is offline and may come back with a different disk", node);
     }
     return true;
   }
   return false;
+}
+
+bool InstallationKeeper::HasMissedNothing(const std::string& cluster, const HeldBackNode& node) const {
+  const HostView* const host = ConnectedNode(*registry_.Find(cluster), node.node);
+  const auto note = notes_.Get(absl::StrCat(kRemovedMarkNotes, cluster, "/", node.node, "/", node.resource));
+  return host != nullptr && note.ok() && node.has.empty() && node.also.empty() &&
+         *note == absl::StrCat(host->installation_id, " ", node.sha256);
 }
 
 void InstallationKeeper::RemoveMarks(const ClusterView& view, const HeldBackNode& release, const std::string& why,

@@ -45,6 +45,10 @@ class InstallationKeeper : public Desk {
   // Verifies again at once, because a rollout may have replaced a wrong release.
   void OnOperationPassed(const std::string& cluster);
 
+  // Returns true if the node lacks its mark only because it was away: it has missed no rollout, and is the same
+  // installation.
+  bool HasMissedNothing(const std::string& cluster, const HeldBackNode& node) const;
+
  private:
   struct Node {
     absl::Time gone_since = absl::InfiniteFuture();

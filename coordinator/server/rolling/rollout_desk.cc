@@ -331,6 +331,28 @@ void RolloutDesk::CatchUp(const std::string& cluster, const HeldBackNode& node, 
   });
 }
 
+void RolloutDesk::CatchUpOrKeepFiles(const std::string& cluster, const HeldBackNode& node, Done done) {
+  ResolveCatchUp(cluster, node, [this, done = std::move(done)](const v1::DrillSpec& spec) {
+    const std::string holder = absl::StrCat("comparison of ", spec.cluster(), "/", spec.nodes(0));
+    archives_.Hold(holder, spec.cluster(), {spec.rollout().sha256()});
+    ReadDigestInPlace(
+        agents_, *registry_.Find(spec.cluster()), spec, [=, this](const absl::StatusOr<std::string>& own) {
+          archives_.Release(holder);
+          if (!own.ok()) return done(own.status());
+          // A node that was reverted to a snapshot has the release of an earlier rollout.
+          const auto deploys_it = [&own](const v1::DrillSpec& other) {
+            return absl::c_linear_search(ContentsOf(other.rollout()), *own);
+          };
+          v1::ListOperationsResponse earlier;
+          if (absl::Status read = operations_.Recall(spec.cluster(), deploys_it, &earlier); !read.ok())
+            return done(read);
+          const bool is_sites_own = !own->empty() && *own != spec.rollout().sha256() && earlier.operations().empty();
+          std::string operation_id;
+          done(operations_.Start(is_sites_own ? KeepingSpec(spec, *own) : spec, &operation_id));
+        });
+  });
+}
+
 void RolloutDesk::VerifyOrReplace(const std::string& cluster, const HeldBackNode& release, Done done) {
   ResolveCatchUp(cluster, release, [this, done = std::move(done)](const v1::DrillSpec& spec) {
     const std::string holder = absl::StrCat("verification of ", spec.cluster(), "/", spec.nodes(0));

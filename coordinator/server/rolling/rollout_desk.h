@@ -52,6 +52,9 @@ class RolloutDesk : public Desk {
 
   // Begins the operation that brings a node up to date; `done` is called once on the core, when it has begun or not.
   void CatchUp(const std::string& cluster, const HeldBackNode& node, Done done);
+  // Does the same, but lets the node keep files that no rollout has deployed, which a site puts there with its own
+  // tools.
+  void CatchUpOrKeepFiles(const std::string& cluster, const HeldBackNode& node, Done done);
   // This is InstallationKeeper::Verify.
   void VerifyOrReplace(const std::string& cluster, const HeldBackNode& release, Done done);
 

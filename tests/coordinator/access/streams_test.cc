@@ -172,7 +172,8 @@ class StreamsTest : public testing::Test {
        Unreached<OwnDirectories>(),   Unreached<DocumentDesk>(), Unreached<DryRunDesk>(),    Unreached<EventLog>(),
        Unreached<FleetDesk>(),        Unreached<NoticeDesk>(),   Unreached<OperationDesk>(), Unreached<PageDesk>(),
        Unreached<RolloutDesk>(),      Unreached<RouteDesk>(),    Unreached<ScheduleDesk>(),  Unreached<StandbyDesk>(),
-       Unreached<QuarantineKeeper>(), Unreached<HostsOut>(),     Unreached<WaveDesk>(),      Unreached<YearDesk>()});
+       Unreached<QuarantineKeeper>(), Unreached<HostsOut>(),     Unreached<CatchUpDesk>(),   Unreached<WaveDesk>(),
+       Unreached<YearDesk>()});
   int port_ = 0;
   std::unique_ptr<grpc::Server> server_;
 };

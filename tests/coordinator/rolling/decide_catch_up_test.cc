@@ -14,6 +14,7 @@ using testing::SizeIs;
 
 const std::string kNew(64, '2');
 const std::string kOld(64, '1');
+const std::string kSitesOwn(64, '6');
 constexpr char kStage[] = "d-1/node-03/stage/7.1";
 constexpr char kSwitch[] = "d-1/node-03/switch/7.1";
 constexpr char kMarked[] = "d-1/node-03/release/7.1";
@@ -68,6 +69,25 @@ Records PlannedFor() {
   return With(Begun(), {planned});
 }
 
+// Adds that `node` has reported `sha256` as the release in place.
+Records Compared(Records records, const std::string& node, const std::string& sha256) {
+  const std::string id = "d-1/" + node + "/compare-1/7.1";
+  v1::Action action;
+  action.mutable_stage_archive()->set_only_compare(true);
+  v1::JournalRecord done = EndedWith(id, v1::ActionResult::OUTCOME_DONE);
+  done.mutable_action_ended()->mutable_result()->mutable_archive()->set_in_place_sha256(sha256);
+  return With(std::move(records), {Issued(id, node, node, action, false, Noon() + absl::Seconds(3)), done});
+}
+
+Records Replaced() { return Compared(Compared(PlannedFor(), "node-01", kSitesOwn), "node-02", kSitesOwn); }
+
+Records Keeping(Records records) {
+  v1::NodeContent* const kept = records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->add_back_to();
+  kept->set_node("node-03");
+  kept->set_sha256(kSitesOwn);
+  return records;
+}
+
 Records Staged() {
   v1::Action action;
   action.mutable_stage_archive()->set_sha256(kNew);
@@ -110,7 +130,23 @@ std::vector<DecideCase> CatchUps() {
   const auto marked = [](ClusterView* v) { HoldBack(v, kNew); };
   return {
       {"planned_without_an_instance", Begun(), HeldBack, kLater, "plan\n"},
-      {"staged", PlannedFor(), HeldBack, kLater, "act d-1/node-03/stage/7.1 on node-03\n"},
+      {"a_serving_node_is_read_first", PlannedFor(), HeldBack, kLater, "act d-1/node-01/compare-1/7.1 on node-01\n"},
+      {"or_another_if_its_agent_is_away", PlannedFor(),
+       [](ClusterView* v) {
+         HeldBack(v);
+         v->nodes["node-01"].connected = false;
+       },
+       kLater, "act d-1/node-02/compare-1/7.1 on node-02\n"},
+      {"the_node_is_read_if_the_release_was_replaced", Replaced(), HeldBack, kLater,
+       "act d-1/node-03/compare-1/7.1 on node-03\n"},
+      {"the_same_files_need_no_staging", Compared(Replaced(), "node-03", kSitesOwn), HeldBack, kLater,
+       "enter node-03 GATE\n"},
+      {"the_replaced_release_is_held_back", Compared(Replaced(), "node-03", kNew), HeldBack, kLater,
+       "stop GATE: the serving nodes no longer have the release that jettyfleet deployed to /srv/app.war, and node-03 "
+       "does not have theirs; copy their files to it, and run 'jettyfleet node back node-03'\n"},
+      {"files_to_keep_are_neither_compared_nor_staged", Keeping(PlannedFor()), HeldBack, kLater,
+       "enter node-03 GATE\n"},
+      {"staged", Compared(PlannedFor(), "node-01", kNew), HeldBack, kLater, "act d-1/node-03/stage/7.1 on node-03\n"},
       {"nobody_is_admitted_by_it", Staged(), HeldBack, kLater, "enter node-03 GATE\n"},
       {"nothing_is_drained", With(Staged(), {Entered("node-03", v1::NODE_STEP_GATE)}), HeldBack, kLater,
        "enter node-03 LEAVE\n"},

@@ -180,6 +180,21 @@ TEST_F(ReplacedHostsTest, NodeOutRemovesTheMarkOnlyIfACatchUpCouldFollow) {
   EXPECT_TRUE(sent_[0].has_mark_releases());
 }
 
+TEST_F(ReplacedHostsTest, ANodeHasMissedNothingUntilItsDiskOrTheReleaseChanges) {
+  Change([this] { RollOut(); });
+  Change([this] {
+    StopThirdNode();
+    ReportOut(v1::MaintenanceFact::PHASE_TASK);
+  });
+  Change([this] {
+    EXPECT_TRUE(installations_.HasMissedNothing("c", {"node-03", "web", "/srv/web.war", "abc", ""}));
+    EXPECT_FALSE(installations_.HasMissedNothing("c", {"node-03", "web", "/srv/web.war", "def", ""}));
+    EXPECT_FALSE(installations_.HasMissedNothing("c", {"node-01", "web", "/srv/web.war", "abc", ""}));
+    Reinstall();
+    EXPECT_FALSE(installations_.HasMissedNothing("c", {"node-03", "web", "/srv/web.war", "abc", ""}));
+  });
+}
+
 TEST_F(ReplacedHostsTest, ANewInstallationLosesItsMarks) {
   Change([this] { RollOut(); });
   Change([this] {
