@@ -212,6 +212,7 @@ constexpr YamlKey kResource[] = {
     {.key = "health", .usual = nullptr, .keys = kHealth},
     {.key = "ready_for_next", .keys = kReadyForNext, .flow = true},
     {.key = "smoke_test", .keys = kSmokeTest},
+    {.key = "report_only", .flow = true, .may_be_empty = true},
     {.key = "min_serving", .usual = "1"},
     {.key = "migration_threshold",
      .not_zero = "must be 1 to 1000000; remove the key to keep the cluster's current value"},

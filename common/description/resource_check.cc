@@ -162,6 +162,9 @@ void CheckResource(const Spot& at, const v1::ResourceDescription& resource, int 
     CheckSeconds(at["ready_for_next.within"], resource.ready_for_next().within());
   }
   if (resource.has_smoke_test()) CheckSmokeTest(at["smoke_test"], resource);
+  for (const std::string& status : resource.report_only()) {
+    if (status != "4xx") at["report_only"].Fail("must be [4xx]; no other class of responses can be exempted");
+  }
   CheckInstances(at, resource, static_cast<uint32_t>(nodes));
   if (const uint32_t most = resource.migration_threshold()) CheckRange(at["migration_threshold"], most, 1, kInfinity);
   if (resource.has_failure_timeout()) CheckSeconds(at["failure_timeout"], resource.failure_timeout());

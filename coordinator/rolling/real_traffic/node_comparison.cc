@@ -83,10 +83,12 @@ const char* NameOfPeers(Peers peers) {
 
 }  // namespace
 
-NodeComparison::NodeComparison(std::string node, const v1::TrafficBudget& budget, const TrafficBeforeUpdate& before)
+NodeComparison::NodeComparison(std::string node, const v1::TrafficBudget& budget, const TrafficBeforeUpdate& before,
+                               bool fails_on_4xx)
     : node_(std::move(node)),
       budget_(budget),
       before_(before),
+      fails_on_4xx_(fails_on_4xx),
       status_5xx_(CompareErrors(before, &RealTraffic::status_5xx, CostOf(before.site, &RealTraffic::status_5xx))),
       status_4xx_(CompareErrors(before, &RealTraffic::status_4xx, Usual4xx(before))) {
   if (budget.slower_percent() == 0) return;
@@ -124,19 +126,22 @@ void NodeComparison::Add(const ComparedInterval& interval) {
     response_time_->Add(costs(&RealTraffic::time_ms), interval.length);
   }
 
+  had_more_4xx_ |= with_4xx.node.cost > 0 && busy_intervals_ > kIntervalsOfLostSessions && ExceedsBudget(status_4xx_);
   if (node.status_5xx > 0 && ExceedsBudget(status_5xx_)) {
     problem_ = DescribeErrors("5xx or not at all", &RealTraffic::status_5xx);
-  } else if (with_4xx.node.cost > 0 && busy_intervals_ > kIntervalsOfLostSessions && ExceedsBudget(status_4xx_)) {
+  } else if (had_more_4xx_ && fails_on_4xx_) {
     problem_ = DescribeErrors("4xx", &RealTraffic::status_4xx);
     if (!budget_.has_client_errors())
-      problem_ += "; if the release removes pages on purpose, use --budget-client-errors";
+      problem_ +=
+          "; if the release removes pages on purpose, use --budget-client-errors, or 'report_only: [4xx]' in the "
+          "description";
   } else if (response_time_.has_value() && response_time_->IsWorse()) {
     problem_ = DescribeResponseTime();
   }
 }
 
 bool NodeComparison::IsSuspect() const {
-  return status_5xx_.IsSuspect() || status_4xx_.IsSuspect() ||
+  return status_5xx_.IsSuspect() || (fails_on_4xx_ && status_4xx_.IsSuspect()) ||
          (response_time_.has_value() && response_time_->IsSuspect());
 }
 
@@ -200,11 +205,12 @@ std::string NodeComparison::DescribeResponseTime() const {
 
 std::string NodeComparison::DescribeDoubt() const {
   if (status_5xx_.IsDoubtful()) return "more 5xx";
-  if (status_4xx_.IsDoubtful()) return "more 4xx";
+  if (fails_on_4xx_ && status_4xx_.IsDoubtful()) return "more 4xx";
   return response_time_.has_value() && response_time_->IsDoubtful() ? "longer response times" : "";
 }
 
 std::string NodeComparison::WhyNotJudged() const {
+  if (had_more_4xx_) return absl::StrCat(DescribeErrors("4xx", &RealTraffic::status_4xx), "; 4xx are only reported");
   if (after_.requests < kFewestRealRequests) return "too few real requests";
   const double compared =
       last_peers_ == Peers::kPast ? before_.site.requests : old_nodes_.requests + updated_nodes_.requests;

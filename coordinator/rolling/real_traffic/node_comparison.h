@@ -50,7 +50,9 @@ struct ComparedInterval {
 // Belongs to one RealTrafficWatch. Once the node is found worse, nothing changes any more.
 class NodeComparison {
  public:
-  NodeComparison(std::string node, const v1::TrafficBudget& budget, const TrafficBeforeUpdate& before);
+  // Unless `fails_on_4xx` is set, more 4xx only appear in the report.
+  NodeComparison(std::string node, const v1::TrafficBudget& budget, const TrafficBeforeUpdate& before,
+                 bool fails_on_4xx);
 
   void Add(const ComparedInterval& interval);
 
@@ -75,6 +77,8 @@ class NodeComparison {
   std::string node_;
   v1::TrafficBudget budget_;
   TrafficBeforeUpdate before_;
+  bool fails_on_4xx_;
+  bool had_more_4xx_ = false;
   SequentialComparison status_5xx_;
   SequentialComparison status_4xx_;
   // This is empty if the budget does not limit the response time.

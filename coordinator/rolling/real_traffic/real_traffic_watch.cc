@@ -9,6 +9,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/timing.h"
@@ -30,6 +32,13 @@ bool IsAnyNodeOut(const Operation& operation) {
 bool IsInLatestGroup(const Operation& operation, const std::string& node) {
   const NodeVisit* const run = FindBy(operation.visits, &NodeVisit::node, node);
   return run != nullptr && run->Group() == operation.visits.back().Group();
+}
+
+// A restart or a patch night brings no release that could lack a page, but it does end sessions.
+bool FailsOn4xx(const v1::DrillSpec& spec, const ClusterView& view) {
+  const v1::ResourceDescription* const resource = FindResource(view, spec.resource());
+  if (resource != nullptr && absl::c_linear_search(resource->report_only(), "4xx")) return false;
+  return ChangesArchive(spec) || spec.budget().has_client_errors();
 }
 
 struct NodeGroup {
@@ -61,7 +70,7 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
                               TrafficView* traffic) {
   if (!ComparesRealTraffic(operation.spec)) return;
   began_at_ = std::min(began_at_, now);
-  AddReturnedNodes(operation);
+  AddReturnedNodes(operation, view);
   const std::optional<TrafficInterval> interval = meter_.Read(view, operation.spec.resource(), *traffic, now);
   if (interval.has_value() && !operation.is_stopped()) Count(operation, *interval);
 
@@ -89,7 +98,7 @@ bool RealTrafficWatch::IsUpdated(const std::string& node) const {
   return FindBy(comparisons_, &NodeComparison::node, node) != nullptr;
 }
 
-void RealTrafficWatch::AddReturnedNodes(const Operation& operation) {
+void RealTrafficWatch::AddReturnedNodes(const Operation& operation, const ClusterView& view) {
   for (const NodeVisit& run : operation.visits) {
     // A patch night also covers nodes without an instance, which never get clients.
     const bool has_instance =
@@ -105,7 +114,7 @@ void RealTrafficWatch::AddReturnedNodes(const Operation& operation) {
         .site_while_out = is_release_trusted ? site_while_out_[run.node] : RealTraffic(),
         .slowness = std::max(1.0, slowness_[run.node]),
         .is_lost = run.Entered(v1::NODE_STEP_LB_READY) < began_at_};
-    comparisons_.emplace_back(run.node, operation.spec.budget(), before);
+    comparisons_.emplace_back(run.node, operation.spec.budget(), before, FailsOn4xx(operation.spec, view));
   }
 }
 

@@ -32,7 +32,7 @@ class RealTrafficWatch {
 
  private:
   bool IsUpdated(const std::string& node) const;
-  void AddReturnedNodes(const Operation& operation);
+  void AddReturnedNodes(const Operation& operation, const ClusterView& view);
   void NoteSlowness(const TrafficInterval& interval);
   void Count(const Operation& operation, const TrafficInterval& interval);
   std::string WhatToWaitFor(const Operation& operation) const;

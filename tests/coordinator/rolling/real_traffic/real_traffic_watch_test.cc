@@ -52,6 +52,28 @@ TEST(RealTrafficWatch, AMissingPageEndsTheRolloutAtTheFirstNode) {
   }
 }
 
+TEST(RealTrafficWatch, More4xxAreOnlyReportedWithoutANewReleaseOrIfTheSiteSaysSo) {
+  const std::function<void(ModelSite*)> exemptions[] = {
+      [](ModelSite* site) { site->operation.spec.mutable_rollout()->set_restart_only(true); },
+      [](ModelSite* site) { site->operation.spec.mutable_rollout()->mutable_task()->set_name("os-update"); },
+      [](ModelSite* site) { site->view.description.mutable_resources(0)->add_report_only("4xx"); },
+  };
+  for (const auto& exempt : exemptions) {
+    ModelSite site({.respond = LacksOnePageInTen});
+    exempt(&site);
+    site.RollOut();
+    EXPECT_EQ(site.Problem(), "");
+    EXPECT_THAT(site.traffic.real_traffic.at(0).reason(), HasSubstr("4xx are only reported"));
+
+    ModelSite failing({.respond = [](const ModelRequest& request) {
+      return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
+    }});
+    exempt(&failing);
+    failing.RollOut();
+    EXPECT_THAT(failing.Problem(), HasSubstr("5xx"));
+  }
+}
+
 TEST(RealTrafficWatch, AFaultIsFoundAcrossBalancersAndReloads) {
   ModelSite site({.balancers = 2, .reload_every_seconds = 7, .respond = [](const ModelRequest& request) {
                     return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
