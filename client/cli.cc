@@ -586,6 +586,8 @@ class CommandLine {
     push->add_flag("--cannot-go-back", given_.cannot_go_back,
                    "Declare that this version cannot be rolled back, for example because it migrates the database. By "
                    "default, a failed rollout then pauses instead of rolling back");
+    push->add_flag("--reuse-version", given_.reuse_version,
+                   "Allow a version that had other content before it was removed, such as a snapshot");
     CLI::App* const list = Add(archive, "list", "List the stored archives and their versions", RunArchiveList);
     list->add_option("name", given_.name, "Only archives of this name");
     CLI::App* const remove =

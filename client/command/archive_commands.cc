@@ -180,6 +180,7 @@ grpc::Status ArchiveUpload::Attempt(const v1::PushHeader& header, v1::PushArchiv
   question.set_version(header.version());
   question.set_sha256(header.sha256());
   question.set_size(header.size());
+  question.set_reuse_version(header.reuse_version());
   v1::PreparePushResponse there;
   const grpc::Status asked = session_.Call(&v1::ArchiveService::Stub::PreparePush, question, &there, kUsualQuestion);
   if (!asked.ok()) return asked;
@@ -273,6 +274,7 @@ ExitCode RunArchivePush(Session& session, const Arguments& arguments) {
   if (!archive.ok()) return FailUsage(session.console(), archive.status().message());
   auto header = RequestOf<v1::PushHeader>(arguments);
   header.set_cannot_go_back(arguments.cannot_go_back);
+  header.set_reuse_version(arguments.reuse_version);
   v1::PushArchiveResponse response;
   ArchiveUpload upload(session, *archive,
                        [](int attempt) { absl::SleepFor(std::min(absl::Seconds(attempt), absl::Seconds(5))); });

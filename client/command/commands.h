@@ -101,6 +101,7 @@ struct Arguments {
   bool tells_changes = false;
   bool allow_disruption = false;
   bool cannot_go_back = false;
+  bool reuse_version = false;
   v1::ReleaseKind release_kind = v1::RELEASE_KIND_UNSPECIFIED;
   OtherScenario other_scenario = OtherScenario::kNone;
   v1::DrillSpec drill;    // without cluster and reason

@@ -84,10 +84,10 @@ const v1::ArchiveEntry* ArchiveTable::Find(const std::string& name, const std::s
   return nullptr;
 }
 
-absl::Status ArchiveTable::CheckBinding(const v1::ArchiveEntry& wanted) const {
+absl::Status ArchiveTable::CheckBinding(const v1::ArchiveEntry& wanted, bool reuse_version) const {
   if (absl::Status checked = CheckEntry(wanted); !checked.ok()) return checked;
   const v1::ArchiveEntry* const entry = Find(wanted.name(), wanted.version());
-  if (entry == nullptr) return CheckNotRemoved(wanted);
+  if (entry == nullptr) return reuse_version ? absl::OkStatus() : CheckNotRemoved(wanted);
   if (entry->sha256() == wanted.sha256()) return absl::OkStatus();
   return absl::AlreadyExistsError(absl::StrCat(
       Named(wanted.name(), wanted.version()), " already exists with different content, SHA-256 ",
@@ -104,13 +104,13 @@ absl::Status ArchiveTable::CheckNotRemoved(const v1::ArchiveEntry& wanted) const
   if (!earlier.ok()) return absl::IsNotFound(earlier.status()) ? absl::OkStatus() : earlier.status();
   if (earlier->starts_with(wanted.sha256())) return absl::OkStatus();
   return absl::AlreadyExistsError(absl::StrCat(Named(wanted.name(), wanted.version()),
-                                               " had different content (SHA-256 ",
-                                               earlier->substr(0, 12),
-                                               "…) before it was removed; use another version for this file"));
+                                               " had different content (SHA-256 ", earlier->substr(0, 12),
+                                               "…) before it was removed; use another version for this file, or add "
+                                               "--reuse-version, which needs a client of 0.3"));
 }
 
-absl::Status ArchiveTable::Bind(const v1::ArchiveEntry& entry) {
-  if (absl::Status free = CheckBinding(entry); !free.ok()) return free;
+absl::Status ArchiveTable::Bind(const v1::ArchiveEntry& entry, bool reuse_version) {
+  if (absl::Status free = CheckBinding(entry, reuse_version); !free.ok()) return free;
   // A node that catches up finds the kind by the digest, so one content has one kind.
   for (const v1::ArchiveEntry& known : index_.entries()) {
     if (known.sha256() != entry.sha256() || ReleaseKindOf(known) == ReleaseKindOf(entry)) continue;

@@ -26,11 +26,11 @@ class ArchiveTable {
   // Null: there is none. Valid until the next change.
   const v1::ArchiveEntry* Find(const std::string& name, const std::string& version) const;
   // OK: the name and version stand for this content, or for nothing yet. AlreadyExists: for another one.
-  // InvalidArgument: one of them cannot be an archive's.
-  absl::Status CheckBinding(const v1::ArchiveEntry& wanted) const;
+  // InvalidArgument: one of them cannot be an archive's. With `reuse_version`, a removed version stands for nothing.
+  absl::Status CheckBinding(const v1::ArchiveEntry& wanted, bool reuse_version = false) const;
   // As CheckBinding; where the name stands for this content already, the entry stays as it was. ResourceExhausted: too
   // many entries, or the disk is full.
-  absl::Status Bind(const v1::ArchiveEntry& entry);
+  absl::Status Bind(const v1::ArchiveEntry& entry, bool reuse_version = false);
   // NotFound: there is none. The digest stays in the file removed/NAME@VERSION beside the table, so that the version
   // never gets other content.
   absl::Status Unbind(const std::string& name, const std::string& version);

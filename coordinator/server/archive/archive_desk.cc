@@ -144,7 +144,8 @@ void ArchiveDesk::Collect() {
 }
 
 void ArchiveDesk::PreparePush(const v1::PreparePushRequest& request, Done<v1::PreparePushResponse> done) {
-  if (absl::Status checked = table_.CheckBinding(EntryOf(request)); !checked.ok()) return done(checked);
+  if (absl::Status checked = table_.CheckBinding(EntryOf(request), request.reuse_version()); !checked.ok())
+    return done(checked);
   if (!store_.SizeOf(request.sha256()).has_value()) return AnswerPart(request, done);
   verifier_.Open(request.sha256(), [this, request, done = std::move(done)](const absl::StatusOr<ArchiveSource>& found) {
     // Damaged content has been removed, and is pushed anew.
@@ -182,7 +183,7 @@ void ArchiveDesk::AnswerPart(const v1::PreparePushRequest& request, const Done<v
 absl::StatusOr<std::shared_ptr<ArchivePush>> ArchiveDesk::BeginPush(const v1::PushHeader& header,
                                                                     const std::string& who) {
   v1::ArchiveEntry entry = EntryOf(header);
-  if (absl::Status checked = table_.CheckBinding(entry); !checked.ok()) return checked;
+  if (absl::Status checked = table_.CheckBinding(entry, header.reuse_version()); !checked.ok()) return checked;
   if (absl::Status checked = CheckReason(header.why()); !checked.ok()) return checked;
   entry.set_pushed_by(who);
   entry.set_why(header.why());
@@ -190,7 +191,7 @@ absl::StatusOr<std::shared_ptr<ArchivePush>> ArchiveDesk::BeginPush(const v1::Pu
   entry.set_cannot_go_back(header.cannot_go_back());
   *entry.mutable_pushed_at() = ToProto(clock_.WallNow());
   if (store_.SizeOf(entry.sha256()) == entry.size()) {
-    return std::make_shared<ArchivePush>(store_, std::move(entry), nullptr);
+    return std::make_shared<ArchivePush>(store_, std::move(entry), nullptr, header.reuse_version());
   }
   absl::StatusOr<std::unique_ptr<PartFile>> part = store_.OpenPart(entry.sha256());
   if (!part.ok()) return part.status();
@@ -203,7 +204,7 @@ absl::StatusOr<std::shared_ptr<ArchivePush>> ArchiveDesk::BeginPush(const v1::Pu
     Discard(**part);
     return room;
   }
-  return std::make_shared<ArchivePush>(store_, std::move(entry), *std::move(part));
+  return std::make_shared<ArchivePush>(store_, std::move(entry), *std::move(part), header.reuse_version());
 }
 
 void ArchiveDesk::FinishPush(std::shared_ptr<ArchivePush> push, Done<v1::PushArchiveResponse> done) {
@@ -248,7 +249,7 @@ absl::StatusOr<v1::PushArchiveResponse> ArchiveDesk::Name(const ArchivePush& pus
   named.set_configuration(content.ok() && IsConfigurationIn(content->get(), Words(entry)));
   // Only a tree needs its kind stored, so an earlier version can read the table as long as there is none.
   if (ReleaseKindOf(named) != v1::RELEASE_KIND_TREE) named.clear_kind();
-  const absl::Status bound = table_.Bind(named);
+  const absl::Status bound = table_.Bind(named, push.reuses_version());
   if (!bound.ok()) {
     Collect();
     return bound;
@@ -257,8 +258,9 @@ absl::StatusOr<v1::PushArchiveResponse> ArchiveDesk::Name(const ArchivePush& pus
   *response.mutable_entry() = *table_.Find(entry.name(), entry.version());
   response.mutable_entry()->set_kind(ReleaseKindOf(response.entry()));
   response.set_moved_bytes(push.moved_bytes());
-  record_(JournalLine(entry, entry.cannot_go_back() ? "pushed with --cannot-go-back" : "pushed", entry.pushed_by(),
-                      entry.why()));
+  const std::string options =
+      absl::StrCat(entry.cannot_go_back() ? " --cannot-go-back" : "", push.reuses_version() ? " --reuse-version" : "");
+  record_(JournalLine(entry, options.empty() ? "pushed" : "pushed with" + options, entry.pushed_by(), entry.why()));
   LogInfo(absl::StrCat(Words(entry), " is ", entry.sha256(), ", pushed by ", entry.pushed_by()));
   return response;
 }

@@ -29,8 +29,8 @@ namespace jettyfleet {
 class ArchivePush {
  public:
   // `part` is null where all of the content is stored already. `store` outlives it.
-  ArchivePush(ContentStore& store, v1::ArchiveEntry entry, std::unique_ptr<PartFile> part)
-      : store_(store), entry_(std::move(entry)), part_(std::move(part)) {}
+  ArchivePush(ContentStore& store, v1::ArchiveEntry entry, std::unique_ptr<PartFile> part, bool reuses_version)
+      : store_(store), entry_(std::move(entry)), part_(std::move(part)), reuses_version_(reuses_version) {}
 
   // The next bytes. InvalidArgument: more than was announced, or than a message may hold. ResourceExhausted: no room;
   // what had arrived is removed then, because the disk needs it more.
@@ -39,11 +39,13 @@ class ArchivePush {
   const v1::ArchiveEntry& entry() const { return entry_; }
   PartFile* part() { return part_.get(); }
   uint64_t moved_bytes() const { return moved_bytes_; }
+  bool reuses_version() const { return reuses_version_; }
 
  private:
   ContentStore& store_;
   const v1::ArchiveEntry entry_;
   const std::unique_ptr<PartFile> part_;
+  const bool reuses_version_;
   uint64_t moved_bytes_ = 0;
 };
 

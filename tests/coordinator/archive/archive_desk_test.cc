@@ -311,6 +311,18 @@ TEST_F(ArchiveDeskTest, ARemovedVersionNeverGetsOtherContentAndBothAreRecorded) 
   EXPECT_TRUE(store_->Push(HeaderOf("1", zip_), zip_).ok());
 }
 
+TEST_F(ArchiveDeskTest, ARemovedVersionIsReusedOnlyOnRequest) {
+  ASSERT_TRUE(store_->Push(HeaderOf("1", zip_), zip_).ok());
+  const std::string other = SmallZip();
+  v1::PushHeader again = HeaderOf("1", other);
+  again.set_reuse_version(true);
+  EXPECT_CODE(store_->Push(again, other).status(), kAlreadyExists, "already exists");
+  ASSERT_TRUE(store_->Remove("app", "1").ok());
+  EXPECT_CODE(store_->Push(HeaderOf("1", other), other).status(), kAlreadyExists, "--reuse-version");
+  ASSERT_TRUE(store_->Push(again, other).ok());
+  EXPECT_THAT(store_->Recorded().back(), testing::HasSubstr("pushed with --reuse-version by operator alice"));
+}
+
 TEST_F(ArchiveDeskTest, ARemovedVersionKeepsItsMark) {
   v1::PushHeader marked = HeaderOf("1", zip_);
   marked.set_cannot_go_back(true);
