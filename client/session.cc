@@ -13,6 +13,7 @@
 #include "common/json.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
+#include "common/safeguards.h"
 #include "common/tls/credentials.h"
 
 namespace jettyfleet {
@@ -171,6 +172,21 @@ bool Session::PauseBeforeRetry(InterruptWatch& interrupts, absl::Duration pause)
 
 ExitCode Session::Fail(const grpc::Status& status) const {
   return FailWith(console_, Explain(status, settings_), ExitCodeOf(status));
+}
+
+grpc::Status Session::CheckSafeguards(const google::protobuf::Message& request) const {
+  const std::vector<const Safeguard*> safeguards = SafeguardsIn(request);
+  if (safeguards.empty()) return grpc::Status::OK;
+  v1::GetStatusRequest question;
+  question.set_summary(true);
+  question.set_worst(1);
+  v1::GetStatusResponse status;
+  if (grpc::Status asked = Call(&FleetStub::GetStatus, question, &status); !asked.ok()) return asked;
+  for (const Safeguard* const safeguard : safeguards) {
+    if (ActsOn(status, *safeguard)) continue;
+    return {grpc::UNIMPLEMENTED, absl::StrCat("it would ignore ", safeguard->name, ", so nothing was sent")};
+  }
+  return grpc::Status::OK;
 }
 
 ExitCode Session::FailMutation(const grpc::Status& status, absl::string_view look) const {

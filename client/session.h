@@ -69,6 +69,7 @@ class Session {
   template <typename Stub, typename Request, typename Response>
   grpc::Status Call(Rpc<Stub, Request, Response> rpc, const Request& request, Response* response,
                     absl::Duration usual = kUsual) const {
+    if (grpc::Status known = CheckSafeguards(request); !known.ok()) return known;
     return (Stub(channel_).*rpc)(Context(usual).get(), request, response);
   }
 
@@ -100,6 +101,7 @@ class Session {
   template <typename Stub, typename Request, typename Response, typename Take>
   grpc::Status Read(StreamRpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, Take take,
                     InterruptWatch* interrupts = nullptr) const {
+    if (grpc::Status known = CheckSafeguards(request); !known.ok()) return known;
     Stub stub(channel_);
     const auto context = Context(usual);
     if (interrupts != nullptr) interrupts->OnInterrupt([&context] { context->TryCancel(); });
@@ -127,6 +129,8 @@ class Session {
 
  private:
   ExitCode Dial(const std::shared_ptr<grpc::ChannelCredentials>& credentials);
+  // Returns UNIMPLEMENTED if `request` has a safeguard that the coordinator would ignore.
+  grpc::Status CheckSafeguards(const google::protobuf::Message& request) const;
 
   const Settings settings_;
   const Console& console_;

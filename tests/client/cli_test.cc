@@ -83,6 +83,34 @@ void ExpectOneLine(const std::string& err) {
   EXPECT_EQ(std::count(err.begin(), err.end(), '\n'), 1) << err;
 }
 
+TEST_F(CliTest, ASafeguardIsNotSentToACoordinatorThatWouldIgnoreIt) {
+  const std::string with_stop_on =
+      Write("a.yaml", kGoodYaml + std::string("alerts: {prometheus: 'http://p', stop_on: ALERTS}\n"));
+  v1::CoordinatorHost* const host = service().cluster_status.mutable_coordinator_hosts()->mutable_known()->add_hosts();
+  host->set_version("0.2.0");
+  const Outcome refused = Ask({"apply", "-f", with_stop_on});
+  EXPECT_EQ(refused.code, 3);
+  EXPECT_THAT(refused.err, HasSubstr("it would ignore alerts.stop_on"));
+  EXPECT_EQ(Ask({"drill", "start", "--scenario", "evict", "--budget-cut-connections", "0", "--detach"}).code, 3);
+  EXPECT_FALSE(service().applied.has_description() || service().started.has_spec());
+  EXPECT_EQ(Ask({"apply", "-f", Write("b.yaml", kGoodYaml)}).code, 0);
+
+  host->set_version("0.3.20261228000000+g896db05b");
+  EXPECT_EQ(Ask({"apply", "-f", with_stop_on}).code, 0);
+  service().cluster_status.add_safeguards("PathsDescription.links");
+  EXPECT_EQ(Ask({"apply", "-f", with_stop_on}).code, 3);
+  service().cluster_status.add_safeguards("AlertsDescription.stop_on");
+  EXPECT_EQ(Ask({"apply", "-f", with_stop_on}).code, 0);
+}
+
+TEST_F(CliTest, StatusShowsTheWarningsOfClientAndCoordinator) {
+  std::filesystem::create_directories(home_ + "/.config/jettyfleet");
+  Write(".config/jettyfleet/client.conf", "coordinator = a:1\ncoordinator = b:2\n");
+  service().cluster_status.add_warnings("coordinator.conf:2: 'deny-list' has no value");
+  EXPECT_THAT(Ask({"status"}).out, AllOf(HasSubstr("client.conf:2: 'coordinator' is already set"),
+                                         HasSubstr("warning: coordinator.conf:2:")));
+}
+
 TEST_F(CliTest, UsageErrors) {
   const std::vector<std::string> cases[] = {
       {},

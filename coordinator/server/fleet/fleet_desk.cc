@@ -14,6 +14,7 @@
 #include "absl/time/time.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "common/safeguards.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/rpc/grpc_status.h"
@@ -142,6 +143,8 @@ absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
     *response->mutable_certificate_ends_at() = ToProto(registry_.certificate_end());
   }
   for (const std::string& trouble : registry_.coordinator_troubles()) response->add_troubles(trouble);
+  for (const std::string& warning : registry_.coordinator_warnings()) response->add_warnings(warning);
+  for (const Safeguard& safeguard : Safeguards()) response->add_safeguards(safeguard.field);
   *response->mutable_coordinator_hosts() = hosts_();
   std::size_t bytes = 0;
   const auto add = [&](const std::string& name, const ClusterView& view) {
