@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "coordinator/server/standby/oldest_reader.h"
 
 namespace jettyfleet {
 namespace {
@@ -18,9 +19,6 @@ constexpr absl::Duration kFresh = absl::Minutes(1);
 constexpr absl::Duration kMayBeAlone = absl::Minutes(5);
 constexpr absl::Duration kLongestTakeover = absl::Minutes(5);
 constexpr std::size_t kMostHosts = 8;
-// Every commit has its own version, but only the journal's format keeps an older one from taking over. Raise this
-// together with kJournalSchema or kDatabaseVersion.
-constexpr char kOldestReaderOfJournal[] = "0.2.0";
 
 std::string WhyNot(const v1::StandbyHost& standby) {
   return absl::StrCat(standby.report().host(), ": ", standby.why_not());
@@ -97,9 +95,9 @@ v1::StandbyHost StandbyDesk::Judge(const Heard& heard, absl::Time now) const {
     standby.set_why_not("it no longer reports; run 'systemctl status jettyfleet-standby' on that host");
   } else if (heard.report.takes_over() == v1::ANSWER_NO || heard.report.in_sync() == v1::ANSWER_NO) {
     standby.set_why_not(heard.report.why());
-  } else if (strverscmp(heard.report.version().c_str(), kOldestReaderOfJournal) < 0) {
+  } else if (strverscmp(heard.report.version().c_str(), kOldestReaderOfState) < 0) {
     standby.set_why_not(absl::StrCat("it has version ", heard.report.version(),
-                                     ", but the journal was written by version ", own_.version,
+                                     ", but the state was written by version ", own_.version,
                                      "; upgrade jettyfleet on that host"));
   } else if (heard.report.takes_over() != v1::ANSWER_YES) {
     standby.set_ready(v1::ANSWER_UNSPECIFIED);

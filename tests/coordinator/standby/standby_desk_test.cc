@@ -102,7 +102,7 @@ TEST_F(StandbyDeskTest, AMoveThatDoesNotComeAboutHasFailed) {
 
 TEST_F(StandbyDeskTest, AnotherVersionThatReadsTheJournalCanTakeOverAndIsNamed) {
   const auto desk = StartOn("ops-01");
-  for (const std::string version : {"0.2.0", "0.3.20261227092547+g3baea0cb", "0.11.0+unknown"}) {
+  for (const std::string version : {"0.3.20261227092547+g3baea0cb", "0.11.0+unknown"}) {
     v1::StandbyReport report = Report("ops-02");
     report.set_version(version);
     IsToTakeOver(*desk, report);
@@ -114,9 +114,12 @@ TEST_F(StandbyDeskTest, WhoCouldNotTakeOverIsNotAskedTo) {
   const auto desk = StartOn("ops-01");
   EXPECT_THAT(Refusal(*desk), HasSubstr("no other host has reported that it can take over"));
   v1::StandbyReport report = Report("ops-02");
-  report.set_version("0.1.0");
-  IsToTakeOver(*desk, report);
-  EXPECT_THAT(Refusal(*desk), HasSubstr("ops-02: it has version 0.1.0, but the journal was written by version 0.10.0"));
+  for (const std::string version : {"0.1.0", "0.2.0"}) {
+    report.set_version(version);
+    IsToTakeOver(*desk, report);
+    EXPECT_THAT(Refusal(*desk),
+                HasSubstr("it has version " + version + ", but the state was written by version 0.10.0"));
+  }
   report = Report("ops-02");
   report.set_in_sync(v1::ANSWER_NO);
   report.set_why("its disk is old");
