@@ -115,6 +115,7 @@ void Agent::OnWelcome(const v1::Welcome& welcome) {
   if (const absl::Status noted = actor_.Obey(welcome.coordinator(), welcome.epoch()); !noted.ok()) {
     return link_.Restart(std::string(noted.message()));
   }
+  observer_.SetCoordinator(welcome);
   v1::HostReport report = observer_.Snapshot();
   for (v1::LeaseFact& lease : actor_.Leases()) *report.add_leases() = std::move(lease);
   maintenance_.AddTo(&report);

@@ -48,6 +48,7 @@ void ApplicationMonitor::Poll() {
 void ApplicationMonitor::ReloadSettings() {
   std::string path = DescribedPortFile(options_.directory, options_.port);
   if (!VersionOf(path).there) path = ApplicationPortFile(options_.directory, options_.jetty.port);
+  if (relay() == CheckPortRelay::kEverything) path.clear();
   const FileVersion version = VersionOf(path);
   if (path == settings_path_ && version == settings_version_) return;
   settings_path_ = path;
@@ -55,7 +56,7 @@ void ApplicationMonitor::ReloadSettings() {
   latest_ = nullptr;
   if (!version.there) {
     page_ = nullptr;
-    return LogInfo(absl::StrCat("no health page is known yet; checks pass while ", FormatTcpAddress(options_.jetty),
+    return LogInfo(absl::StrCat("no health page is in use; the port is open while ", FormatTcpAddress(options_.jetty),
                                 " accepts connections"));
   }
   const absl::StatusOr<std::string> text = ReadSmallFile(path, kMaxCheckSettingsBytes);
@@ -120,7 +121,7 @@ void ApplicationMonitor::RequestPage() {
 }
 
 void ApplicationMonitor::OnPage(const HealthPageResult& result, Time started_at) {
-  if (result.kind == HealthPageResult::Kind::kNoResponse || started_at < observed_at_) return;
+  if (page_ == nullptr || result.kind == HealthPageResult::Kind::kNoResponse || started_at < observed_at_) return;
   observed_at_ = started_at;
   if (result.kind != HealthPageResult::Kind::kFailing) {
     failing_since_.reset();

@@ -25,7 +25,8 @@ struct CheckPortOptions {
 };
 
 // The application stops serving when one of its ports refuses a connection, or when its health page keeps failing.
-// Silence changes nothing. This class follows the settings files, and runs on the thread of `io`.
+// Silence changes nothing. A port that relays everything has no health page: the load balancer judges its own. This
+// class follows the settings files, and runs on the thread of `io`.
 class ApplicationMonitor {
  public:
   using Waiter = std::function<void(const HealthPageResult&)>;
@@ -36,7 +37,7 @@ class ApplicationMonitor {
   // Returns null while the agent has written no settings.
   const CheckSettings* settings() const { return page_ == nullptr ? nullptr : &page_->settings(); }
   bool is_described() const { return settings_path_ == DescribedPortFile(options_.directory, options_.port); }
-  bool IsLegacyPort() const { return VersionOf(LegacyPortFile(options_.directory, options_.port)).there; }
+  CheckPortRelay relay() const { return RelayOf(options_.directory, options_.port); }
   const TcpAddress& jetty() const { return options_.jetty; }
 
   // Calls `waiter` with a current result, possibly at once, unless it has expired by then. Checks that come at almost

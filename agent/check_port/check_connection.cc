@@ -17,6 +17,8 @@ using boost::system::error_code;
 using TransferHandler = std::function<void(const error_code&, std::size_t)>;
 
 constexpr std::chrono::seconds kPeerTimeout{10};
+// A load balancer may keep one connection for all its checks.
+constexpr std::chrono::minutes kRelayIdleTimeout{5};
 constexpr char kAgentPath[] = "/.jettyfleet-check";
 constexpr char kUnknownPathText[] =
     "This check port is not in any cluster description yet, so it answers only for / and the application's health "
@@ -60,13 +62,17 @@ void CheckConnection::ReadRequest() {
     if (error) return;
     input_.resize(before + size);
     const CheckRequest request = ParseCheckRequest(input_);
+    const bool is_from_agent = request.kind == CheckRequest::Kind::kHttp && request.path == kAgentPath;
+    if (monitor_.relay() == CheckPortRelay::kEverything && !is_from_agent) return StartRelay();
     switch (request.kind) {
       case CheckRequest::Kind::kIncomplete:
         return ReadRequest();
       case CheckRequest::Kind::kInvalid:
         return Respond({400, "This port answers only health checks in plain HTTP/1.\n"});
       case CheckRequest::Kind::kTls:
-        return StartTlsRelay();
+        WarnOfTlsOnce(monitor_.relay() == CheckPortRelay::kTls);
+        if (monitor_.relay() == CheckPortRelay::kTls) StartRelay();
+        return;
       case CheckRequest::Kind::kHttp:
         return Answer(request);
     }
@@ -80,7 +86,8 @@ void CheckConnection::Answer(const CheckRequest& request) {
   if (request.path == kAgentPath) return Respond({200, "jettyfleet-check\n"});
   const CheckSettings* const settings = monitor_.settings();
   const bool wants_page = settings != nullptr && request.path == settings->target.substr(0, settings->target.find('?'));
-  const bool answers_any_path = settings == nullptr || monitor_.is_described() || monitor_.IsLegacyPort();
+  const bool answers_any_path =
+      settings == nullptr || monitor_.is_described() || monitor_.relay() != CheckPortRelay::kNothing;
   if (!wants_page && request.path != "/" && !answers_any_path) return Respond({404, kUnknownPathText});
   const auto waiter = std::make_shared<ApplicationMonitor::Waiter>(
       [self = shared_from_this(), wants_page](const HealthPageResult& result) {
@@ -111,12 +118,8 @@ void CheckConnection::DiscardInput() {
   peer_.async_read_some(boost::asio::buffer(input_), std::move(on_read));
 }
 
-void CheckConnection::StartTlsRelay() {
-  const bool is_allowed = monitor_.IsLegacyPort();
-  WarnOfTlsOnce(is_allowed);
-  if (!is_allowed) return;
+void CheckConnection::StartRelay() {
   is_busy_ = true;
-  peer_.expires_after(kHealthPageTimeout);
   jetty_.expires_after(kHealthPageTimeout);
   ConnectToApplication(jetty_, monitor_.jetty(), [this, self = shared_from_this()](const error_code& error) {
     if (error) return;
@@ -128,14 +131,21 @@ void CheckConnection::StartTlsRelay() {
 void CheckConnection::Relay(Stream& from, Stream& to, std::string& bytes) {
   TransferHandler on_read = [&, self = shared_from_this()](const error_code& error, std::size_t size) {
     bytes.resize(size);
-    error ? self->Close() : self->Relay(from, to, bytes);
+    if (!error) return self->Relay(from, to, bytes);
+    // A peer may end its half of the connection, and still wait for the response.
+    error_code ignored;
+    if (error == boost::asio::error::eof)
+      return void(to.socket().shutdown(boost::asio::socket_base::shutdown_send, ignored));
+    self->Close();
   };
   TransferHandler on_written = [&, on_read](const error_code& error, std::size_t) {
     if (error) return Close();
     bytes.resize(kMaxCheckRequestBytes);
+    from.expires_after(kRelayIdleTimeout);
     from.async_read_some(boost::asio::buffer(bytes), TransferHandler(on_read));
   };
   if (bytes.empty()) return on_written({}, 0);
+  to.expires_after(kRelayIdleTimeout);
   boost::asio::async_write(to, boost::asio::buffer(bytes), std::move(on_written));
 }
 

@@ -12,7 +12,7 @@
 
 namespace jettyfleet {
 
-// Nothing that the peer sends reaches the application, except for TLS at a legacy port. The connection runs on the
+// Nothing that the peer sends reaches the application, except at a legacy port. The connection runs on the
 // thread of its socket, and keeps itself alive until it is closed or its time is up.
 class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
  public:
@@ -30,7 +30,7 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
   void Answer(const CheckRequest& request);
   void Respond(const CheckResponse& response);
   void DiscardInput();
-  void StartTlsRelay();
+  void StartRelay();
   // Writes `bytes` to `to`, and then everything that `from` sends.
   void Relay(Stream& from, Stream& to, std::string& bytes);
 

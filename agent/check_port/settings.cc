@@ -1,6 +1,7 @@
 #include "agent/check_port/settings.h"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
@@ -9,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 namespace {
@@ -108,6 +110,28 @@ std::string ApplicationPortFile(const std::string& directory, uint32_t applicati
 
 std::string LegacyPortFile(const std::string& directory, uint32_t check_port) {
   return absl::StrCat(directory, "/legacy-", check_port);
+}
+
+CheckPortRelay RelayOf(const std::string& directory, uint32_t check_port) {
+  if (!VersionOf(LegacyPortFile(directory, check_port)).there) return CheckPortRelay::kNothing;
+  const bool answers = VersionOf(absl::StrCat(directory, "/answers-", check_port)).there;
+  return answers ? CheckPortRelay::kTls : CheckPortRelay::kEverything;
+}
+
+std::vector<std::string> CheckPortRelayWarnings(const std::string& directory) {
+  std::vector<std::string> warnings;
+  for (const std::filesystem::path& path : PathsIn(directory)) {
+    const std::string name = path.filename();
+    uint32_t port = 0;
+    if (!name.starts_with("legacy-") || !absl::SimpleAtoi(name.substr(name.find('-') + 1), &port)) continue;
+    warnings.push_back(absl::StrCat("check port ", port, " passes ",
+                                    RelayOf(directory, port) == CheckPortRelay::kTls ? "TLS" : "every request",
+                                    " on, so it shows all pages of the application; let the load balancers request "
+                                    "health.path there in plain HTTP and expect its answer, and then remove ",
+                                    path.string()));
+  }
+  std::sort(warnings.begin(), warnings.end());
+  return warnings;
 }
 
 }  // namespace jettyfleet

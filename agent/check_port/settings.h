@@ -57,6 +57,14 @@ std::string ApplicationPortFile(const std::string& directory, uint32_t applicati
 // The package creates this empty file for a check port that was in use when check ports were plain proxies.
 std::string LegacyPortFile(const std::string& directory, uint32_t check_port);
 
+// Says what a check port passes on to the application. A legacy port passes everything on, unless an earlier version of
+// 0.3 has had it answer plain HTTP itself; the package records that in the file answers-PORT.
+enum class CheckPortRelay { kNothing, kTls, kEverything };
+CheckPortRelay RelayOf(const std::string& directory, uint32_t check_port);
+
+// Returns a line for each check port that passes something on.
+std::vector<std::string> CheckPortRelayWarnings(const std::string& directory);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_AGENT_CHECK_PORT_SETTINGS_H_

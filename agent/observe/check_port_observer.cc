@@ -8,6 +8,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "agent/check_port/settings.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -38,6 +39,11 @@ void CheckPortObserver::SetWatched(std::vector<v1::WatchedServer> servers) {
     return absl::c_none_of(watched_, [&port](const auto& watched) { return watched.check_port() == port.first; });
   });
   Look(/*report_all=*/true);
+}
+
+void CheckPortObserver::SetCoordinator(const v1::Welcome& welcome) {
+  if (std::exchange(may_report_enabled_, welcome.knows_enabled_servers()) == welcome.knows_enabled_servers()) return;
+  Look(/*report_all=*/false);
 }
 
 void CheckPortObserver::Read(std::function<void()> done) {
@@ -82,6 +88,9 @@ absl::StatusOr<v1::LbServerFact> CheckPortObserver::LookAt(const v1::WatchedServ
   // What is seen first may have been so for a moment only. The times also begin again if the clock was set back.
   if (is_new || state.is_open != is_open || now < state.changed_at) state = {.is_open = is_open, .changed_at = now};
   state.is_switched_on = is_open || IsResponderRunning(number);
+  state.reports_health =
+      !may_report_enabled_ || RelayOf(kCheckSettingsDirectory, number) == CheckPortRelay::kEverything;
+  state.health = node_.health(watched.resource()).healthy();
   state.connections = 0;
   for (const auto& [peer, count] : *connections) state.connections += count;
   const bool is_due = !state.own_request_error.has_value() || absl::AbsDuration(now - port.own_request_at) >= kInterval;

@@ -30,6 +30,7 @@ class CheckPortObserver final : public ServerObserver {
   void SetWatched(std::vector<v1::WatchedServer> servers) override;
   void Read(std::function<void()> done) override;
   const std::vector<v1::LbServerFact>& servers() const override { return servers_; }
+  void SetCoordinator(const v1::Welcome& welcome);
 
  private:
   struct Port {
@@ -53,6 +54,7 @@ class CheckPortObserver final : public ServerObserver {
   std::map<uint32_t, Port> ports_;
   std::vector<v1::LbServerFact> servers_;
   std::unique_ptr<Timer> next_;
+  bool may_report_enabled_ = false;
 };
 
 }  // namespace jettyfleet

@@ -34,7 +34,10 @@ std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::W
       now - state.changed_at < notices_within) {
     return {Fact::SERVER_STATE_AWAITS_CHECK, "but the load balancer may not have noticed yet"};
   }
-  return {Fact::SERVER_STATE_ENABLED, "and receiving health checks"};
+  if (!state.reports_health) return {Fact::SERVER_STATE_ENABLED, "and receiving health checks"};
+  if (state.health == v1::ANSWER_YES) return {Fact::SERVER_STATE_IN_SERVICE, "and receiving health checks"};
+  if (state.health == v1::ANSWER_NO) return {Fact::SERVER_STATE_FAILING, "but the application fails its health check"};
+  return {Fact::SERVER_STATE_AWAITS_CHECK, "but the application's health is not known yet"};
 }
 
 }  // namespace

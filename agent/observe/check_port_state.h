@@ -24,6 +24,10 @@ struct CheckPortState {
   std::optional<std::string> own_request_error;
   // This counts the busy connections to the application's port.
   uint32_t connections = 0;
+  // A port that relays, and every port under an older coordinator, reports IN_SERVICE or FAILING in place of ENABLED,
+  // depending on the application's `health`.
+  bool reports_health = false;
+  v1::Answer health = v1::ANSWER_UNSPECIFIED;
 };
 
 v1::LbServerFact FactOf(const v1::WatchedServer& watched, const CheckPortState& state, absl::Time now);

@@ -67,6 +67,8 @@ class HostObserver {
   void Start();
   // What to watch; replaces what was watched.
   void SetWatch(const v1::Watch& watch);
+  // From now on, facts have only values that this coordinator understands.
+  void SetCoordinator(const v1::Welcome& welcome) { check_ports_.SetCoordinator(welcome); }
   // Reads again; `done` is called once, after everything asked for has been passed to on_change, changed or not.
   void Observe(const v1::Observe& what, std::function<void()> done);
   // Everything known now, but for leases.

@@ -121,6 +121,7 @@ absl::Status AgentDesk::OnHello(const std::shared_ptr<AgentSession>& session, co
   welcome->set_coordinator(coordinator_uuid_);
   welcome->set_epoch(registry_.epoch());
   *welcome->mutable_heartbeat() = ToProto(kHeartbeat);
+  welcome->set_knows_enabled_servers(true);
   session->Send(std::move(message));
   PushWatch(key, peer.first->second);
   const std::string news = arrivals_[key].OnConnected(

@@ -255,6 +255,35 @@ class ResponderTest(unittest.TestCase):
         (self.directory / "legacy-8079").touch()
         self.assertEqual(self.get("/", client.wrap_socket(self.connect(), server_hostname="jetty")), (200, b"state=UP"))
 
+    def test_a_legacy_port_relays_the_balancers_own_pages_until_its_file_is_removed(self):
+        self.describe()
+        (self.directory / "legacy-8079").touch()
+        self.start()
+        for status in (204, 503, 404):
+            self.application.status = status
+            self.assertEqual(self.get("/ready")[0], status)
+        self.assertEqual({request.path for request in self.application.requests}, {"/ready"})
+        self.assertEqual(self.get("/.jettyfleet-check"), (200, b"jettyfleet-check\n"))
+        self.application.status = 200
+        (self.directory / "legacy-8079").unlink()
+        self.until(lambda: self.get("/ready") == (200, b"OK\n"))
+
+    def test_a_relay_answers_a_peer_that_has_ended_its_half(self):
+        (self.directory / "legacy-8079").touch()
+        self.application.delay = 0.3
+        self.start()
+        with self.connect() as stream, stream.makefile("rb") as response:
+            stream.sendall(b"GET /ping HTTP/1.0\r\n\r\n")
+            stream.shutdown(socket.SHUT_WR)
+            self.assertTrue(response.read().endswith(b"state=UP"))
+
+    def test_a_legacy_port_that_has_answered_by_itself_goes_on_doing_so(self):
+        self.describe()
+        for name in ("legacy-8079", "answers-8079"):
+            (self.directory / name).touch()
+        self.start()
+        self.assertEqual(self.get("/ready"), (200, b"OK\n"))
+
     def test_a_check_that_waits_at_the_start_does_not_pass_for_a_dead_application(self):
         self.application.stop()
         with self.connect() as early, self.assertRaises(ConnectionError):

@@ -40,6 +40,17 @@ TEST_F(CheckPortTest, AnOpenOneIsEnabledOnlyWhileItAnswersAndIsAsked) {
   EXPECT_EQ(After(absl::Seconds(10)).server_state(), Fact::SERVER_STATE_FAILING);
 }
 
+TEST_F(CheckPortTest, ARelayOrAnOlderCoordinatorGetsTheStatesOfTheFirstCheckPorts) {
+  state_.is_switched_on = state_.is_open = state_.reports_health = true;
+  state_.own_request_error = "";
+  state_.asked_at = since_ + absl::Seconds(5);
+  EXPECT_EQ(After(absl::Seconds(10)).server_state(), Fact::SERVER_STATE_AWAITS_CHECK);
+  state_.health = v1::ANSWER_YES;
+  EXPECT_EQ(After(absl::Seconds(10)).server_state(), Fact::SERVER_STATE_IN_SERVICE);
+  state_.health = v1::ANSWER_NO;
+  EXPECT_EQ(After(absl::Seconds(10)).server_state(), Fact::SERVER_STATE_FAILING);
+}
+
 TEST_F(CheckPortTest, NeverSpeaksForTheBalancer) {
   state_.is_switched_on = true;
   const Fact closed = After(absl::Minutes(1));

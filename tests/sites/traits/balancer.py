@@ -199,6 +199,22 @@ def checks_that_only_connect(site: Site) -> None:
 
 @trait(
     not_with={
+        "of-another-team": "it is the same balancer with an older check port",
+        "checks-that-only-connect": "it is the same balancer with other checks",
+        "names-changed-places": "nobody looks at this HAProxy's addresses",
+        "socket-without-admin": "nobody uses this HAProxy's socket",
+    }
+)
+def check_port_that_relays(site: Site) -> None:
+    """The check port was set up with version 0.2, and still passes the balancer's checks on to Jetty."""
+    legacy = "/var/lib/jettyfleet-check/legacy-8079"
+    site.jetty.after_chown.append(f"touch {legacy}")
+    of_another_team(site)
+    site.jetty.gone.append(f"rm -f {legacy}")
+
+
+@trait(
+    not_with={
         "weights-that-differ": "one person sets weights in one place",
         "socket-without-admin": "nobody can set a weight by that socket",
     }
