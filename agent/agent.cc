@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/drill/actions.h"
 #include "common/log.h"
@@ -122,6 +123,7 @@ void Agent::OnWelcome(const v1::Welcome& welcome) {
   evidence_.AddTo(&report);
   for (v1::AgentMessage& message : SnapshotMessages(std::move(report))) link_.Send(std::move(message));
   if (!certificate_.certificate_problem().empty()) SendChange(certificate_);
+  if (!warnings_.warnings().empty()) SendChange(warnings_);
 }
 
 void Agent::OnMessage(const v1::CoordinatorMessage& message) {
@@ -163,6 +165,15 @@ void Agent::TellCertificate(absl::Time ends_at, const std::string& problem) {
   *certificate_.mutable_certificate_ends_at() = ToProto(ends_at);
   certificate_.set_certificate_problem(OneLine(problem));
   SendChange(certificate_);
+}
+
+void Agent::SetWarnings(const std::vector<std::string>& warnings) {
+  v1::HostChange change;
+  for (const std::string& warning : warnings) change.add_warnings(OneLine(warning));
+  if (absl::c_equal(change.warnings(), warnings_.warnings())) return;
+  change.set_warnings_changed(true);
+  warnings_ = change;
+  SendChange(std::move(change));
 }
 
 void Agent::SendChange(v1::HostChange change) {

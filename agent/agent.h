@@ -40,6 +40,9 @@ class Agent {
   // that lie there are not taken; empty: they are.
   void TellCertificate(absl::Time ends_at, const std::string& problem);
 
+  // Replaces the host's warnings, and sends them if they have changed.
+  void SetWarnings(const std::vector<std::string>& warnings);
+
   // Nothing is in flight here, and by the coordinator's last word no operation has this host's cluster.
   bool Idle() const { return actor_.Idle() && !operation_runs_; }
 
@@ -69,6 +72,7 @@ class Agent {
   absl::Duration heard_at_;  // any word of the coordinator's, by the monotonic clock
   std::unique_ptr<Timer> silence_timer_;
   v1::HostChange certificate_;  // as told last
+  v1::HostChange warnings_;
 };
 
 // A host's whole report as the messages that bring it to the coordinator.

@@ -16,6 +16,7 @@
 #include "agent/act/own_programs.h"
 #include "agent/act/undo.h"
 #include "agent/agent.h"
+#include "agent/check_port/settings.h"
 #include "agent/doctor/host_examination.h"
 #include "agent/installation_id.h"
 #include "agent/join.h"
@@ -24,8 +25,10 @@
 #include "agent/observe/prober.h"
 #include "agent/process_runner.h"
 #include "agent/restart_sequence.h"
+#include "common/file.h"
 #include "common/grpc_start.h"
 #include "common/log.h"
+#include "common/settings/os_update_conf.h"
 #include "common/settings/program_keys.h"
 #include "common/settings_file.h"
 #include "common/tls/credentials.h"
@@ -48,7 +51,19 @@ struct Settings {
   std::vector<std::string> configuration_below;
   std::vector<std::string> archives_below;
   bool debug = false;
+  // These are about lines of the settings file that are accepted although `jettyfleet validate` refuses them.
+  std::vector<std::string> warnings;
 };
+
+// Returns what works on this host only because an earlier version allowed it.
+std::vector<std::string> HostWarnings(const Settings& settings) {
+  FileDiagnostics task_settings{kOsUpdateConfPath};
+  CheckOsUpdateConf(ReadSmallFile(kOsUpdateConfPath, kOsUpdateConfLimitBytes).value_or(""), &task_settings);
+  std::vector<std::string> warnings = CheckPortRelayWarnings(kCheckSettingsDirectory);
+  warnings.insert(warnings.end(), settings.warnings.begin(), settings.warnings.end());
+  warnings.insert(warnings.end(), task_settings.warnings.begin(), task_settings.warnings.end());
+  return warnings;
+}
 
 int Fail(const std::string& line) {
   LogError(line);
@@ -116,6 +131,9 @@ int Run(Loop& loop, ProcessRunner& processes, const Settings& settings) {
       agent.TellCertificate(renewal.material().info.not_after, std::string(told.message()));
     }
     if (upgrade.Due([&agent] { return agent.Idle(); })) loop.Exit(0);
+    std::vector<std::string> warnings = HostWarnings(settings);
+    if (!upgrade.problem().empty()) warnings.push_back(upgrade.problem());
+    agent.SetWarnings(warnings);
   });
   const int code = loop.Run();
   sd_notify(0, "STOPPING=1");
@@ -134,15 +152,17 @@ int JoinFleet(Loop& loop, ProcessRunner& processes, const std::string& config, c
 }
 
 int ExamineThisHost(const Settings& settings, bool is_set_up) {
-  const std::vector<HostFinding> findings = ExamineHost(
-      {.is_balancer = settings.kind == "lb",
-       .haproxy_socket = settings.haproxy_socket,
-       // Without settings nobody has said where it is.
-       .coordinators = is_set_up ? settings.coordinators : std::vector<std::string>(),
-       .pki = settings.pki,
-       .node = settings.node,
-       .cluster = settings.cluster},
-      RealHands(), SystemClock().WallNow());
+  std::vector<HostFinding> findings =
+      ExamineHost({.is_balancer = settings.kind == "lb",
+                   .haproxy_socket = settings.haproxy_socket,
+                   // Without settings nobody has said where it is.
+                   .coordinators = is_set_up ? settings.coordinators : std::vector<std::string>(),
+                   .pki = settings.pki,
+                   .node = settings.node,
+                   .cluster = settings.cluster},
+                  RealHands(), SystemClock().WallNow());
+  for (const std::string& warning : HostWarnings(settings))
+    findings.push_back({"settings", warning, HostFinding::kNote});
   std::cout << RenderExamination(findings, isatty(STDOUT_FILENO) != 0) << std::flush;
   return std::any_of(findings.begin(), findings.end(),
                      [](const HostFinding& finding) { return finding.verdict == HostFinding::kMissing; });
@@ -170,7 +190,7 @@ int main(int argc, char** argv) {
   // A setting that nobody reads is a mistake, and its author should hear of it.
   app.allow_config_extras(CLI::config_extras_mode::error);
   // A mistake in the file must not keep a lease from being undone. The sweep's unit runs is-set-up first.
-  app.config_formatter(SettingsFormatter(app, AgentConfKeys(), {"undo", "sweep", "is-set-up"}));
+  app.config_formatter(SettingsFormatter(app, AgentConfKeys(), &settings.warnings, {"undo", "sweep", "is-set-up"}));
   app.set_config("--config", "/etc/jettyfleet/agent.conf", "Settings file, one KEY = VALUE per line");
   app.add_option("--coordinator", settings.coordinators, "HOST:PORT of the coordinator; several are tried in turn");
   app.add_option("--node", settings.node, "Name of this host, as used in the cluster or the description");

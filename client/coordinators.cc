@@ -125,7 +125,7 @@ absl::StatusOr<SettingsFile> ParseSettingsFile(absl::string_view text, const std
   FileDiagnostics diagnostics{path};
   const ConfValues values = ReadConf(text, ClientConfKeys(), &diagnostics);
   if (!diagnostics.errors.empty()) return absl::InvalidArgumentError(diagnostics.errors.front());
-  return SettingsFile{ConfText(values, "coordinator"), ConfText(values, "certs")};
+  return SettingsFile{ConfText(values, "coordinator"), ConfText(values, "certs"), diagnostics.warnings};
 }
 
 absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::string& environment) {
@@ -137,6 +137,7 @@ absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::str
     absl::StatusOr<SettingsFile> file = ParseSettingsFile(*text, path);
     if (!file.ok()) return file.status();
     if (!home.empty() && absl::StartsWith(file->certs, "~/")) file->certs = home + file->certs.substr(1);
+    settings.warnings = std::move(file->warnings);
     if (!file->coordinator.empty()) settings.coordinator = std::move(file->coordinator);
     if (!file->certs.empty()) settings.certs = std::move(file->certs);
   } else if (!absl::IsNotFound(text.status())) {

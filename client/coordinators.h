@@ -47,6 +47,8 @@ struct Settings {
   bool insecure = false;
   Output output = Output::kTable;
   std::optional<absl::Duration> timeout;  // unset: what suits the command
+  // These are about lines of client.conf that work although `jettyfleet validate` refuses them.
+  std::vector<std::string> warnings;
 };
 
 // What may stand in ~/.config/jettyfleet/client.conf: `coordinator = HOST:PORT` (or a list, between commas)
@@ -54,6 +56,7 @@ struct Settings {
 struct SettingsFile {
   std::string coordinator;
   std::string certs;
+  std::vector<std::string> warnings;
 };
 
 // InvalidArgument names the line.

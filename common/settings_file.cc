@@ -20,13 +20,15 @@ namespace {
 
 class Formatter : public CLI::ConfigBase {
  public:
-  Formatter(const CLI::App& app, absl::Span<const ConfKey> keys, std::vector<std::string> tolerant)
-      : app_(app), keys_(keys), tolerant_(std::move(tolerant)) {}
+  Formatter(const CLI::App& app, absl::Span<const ConfKey> keys, std::vector<std::string>* warnings,
+            std::vector<std::string> tolerant)
+      : app_(app), keys_(keys), warnings_(warnings), tolerant_(std::move(tolerant)) {}
 
   std::vector<CLI::ConfigItem> from_config(std::istream& input) const override {
     FileDiagnostics diagnostics{File()};
     const ConfValues values = ReadConf(ReadAll(input), keys_, &diagnostics);
     if (!diagnostics.errors.empty()) Report(absl::StrJoin(diagnostics.errors, "\n"));
+    *warnings_ = diagnostics.warnings;
     std::vector<CLI::ConfigItem> items;
     for (const auto& [key, value] : values) {
       if (!value.items.empty()) {
@@ -58,6 +60,7 @@ class Formatter : public CLI::ConfigBase {
 
   const CLI::App& app_;
   const absl::Span<const ConfKey> keys_;
+  std::vector<std::string>* const warnings_;
   const std::vector<std::string> tolerant_;
 };
 
@@ -143,8 +146,8 @@ class FullHelp : public CLI::Formatter {
 }  // namespace
 
 std::shared_ptr<CLI::Config> SettingsFormatter(const CLI::App& app, absl::Span<const ConfKey> keys,
-                                               std::vector<std::string> tolerant) {
-  return std::make_shared<Formatter>(app, keys, std::move(tolerant));
+                                               std::vector<std::string>* warnings, std::vector<std::string> tolerant) {
+  return std::make_shared<Formatter>(app, keys, warnings, std::move(tolerant));
 }
 
 void AddFullHelp(CLI::App& app) {

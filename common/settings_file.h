@@ -14,8 +14,9 @@ namespace jettyfleet {
 
 // Returns a formatter for App::config_formatter of `app`, which outlives it and has an option for each of `keys`. An
 // error in the file ends the parsing with "FILE:LINE: ...". The subcommands in `tolerant` only print an error in an
-// entry, and continue with the valid entries.
+// entry, and continue with the valid entries. What is tolerated is added to `warnings`.
 std::shared_ptr<CLI::Config> SettingsFormatter(const CLI::App& app, absl::Span<const ConfKey> keys,
+                                               std::vector<std::string>* warnings,
                                                std::vector<std::string> tolerant = {});
 
 // Adds --help-all to `app`, and its form. Before subcommands are added, which take it over.

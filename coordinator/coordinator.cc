@@ -427,6 +427,10 @@ class Parts final : public Coordinator {
       if (std::find(known.begin(), known.end(), trouble) == known.end()) notices_.Tell(NoticeOfTrouble(trouble));
     }
     registry_.set_coordinator_troubles(troubles);
+    std::vector<std::string> warnings = access_file_.Look().warnings;
+    warnings.insert(warnings.begin(), settings_.warnings.begin(), settings_.warnings.end());
+    warnings.insert(warnings.end(), notices_.warnings().begin(), notices_.warnings().end());
+    registry_.set_coordinator_warnings(std::move(warnings));
   }
 
   // Once the host's clock was set back, its time counts again as soon as only drills and rollouts are under way: those
@@ -526,7 +530,8 @@ class Parts final : public Coordinator {
       stores_.uuid,
       {.send =
            [this](const v1::Notice& notice) { return SendNotice(settings_.notify, notice, kLongestNotice, ending_); },
-       .holder = holder_}};
+       .holder = holder_,
+       .read_warnings = [this] { return AskForNotifyWarnings(settings_.notify, kLongestNotice, ending_); }}};
   ScheduleDesk schedules_{
       desk_,
       calendar_loop_,

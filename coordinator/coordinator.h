@@ -30,6 +30,8 @@ struct CoordinatorSettings {
   int drills_at_once = 1;
   // When the coordinator is moved to its other host, to see that it can be; empty: never by itself.
   std::string takeover_drill;
+  // These are about lines of the settings file that are accepted although `jettyfleet validate` refuses them.
+  std::vector<std::string> warnings;
   bool is_run_by_pacemaker = false;
   bool insecure = false;
   // If `feed_watchdog` is set, the core thread calls it several times in `watchdog_timeout`, as long as the coordinator

@@ -52,7 +52,7 @@ void WaitForEnd(Coordinator& coordinator, const sigset_t& signals) {
   while (sigtimedwait(&signals, nullptr, &until_next_look) < 0) {
     if (errno != EAGAIN) continue;
     const bool stays = IsRunByPacemaker(kOwnUnit);
-    coordinator.SetTrouble(stays ? WaitingUpgradeTrouble(ReplacedFile()) : "");
+    coordinator.SetTrouble(stays ? WaitingUpgradeTrouble(ReplacedFile()) : upgrade.problem());
     if (!stays && upgrade.Due([&coordinator] { return coordinator.Idle(); })) return;
   }
 }
@@ -87,7 +87,7 @@ int main(int argc, char** argv) {
   AddFullHelp(app);
   // A setting that nobody reads is a mistake, and its author should hear of it.
   app.allow_config_extras(CLI::config_extras_mode::error);
-  app.config_formatter(SettingsFormatter(app, CoordinatorConfKeys()));
+  app.config_formatter(SettingsFormatter(app, CoordinatorConfKeys(), &settings.warnings));
   app.set_config("--config", "/etc/jettyfleet/coordinator.conf", "Settings file, one KEY = VALUE per line");
   app.add_option("--listen", settings.listen, "ADDRESS:PORT to listen on for agents and clients");
   app.add_option("--pki", settings.pki, "Directory with ca.pem, cert.pem and key.pem");

@@ -48,8 +48,10 @@ ExitCode ReadDescription(Session& session, const Arguments& arguments, Descripti
   const std::string name = from_input ? "standard input" : arguments.file;
   absl::StatusOr<std::string> text =
       from_input ? ReadDescriptor(0, name, kYamlLimitBytes) : ReadSmallFile(name, kYamlLimitBytes);
-  absl::StatusOr<v1::ClusterDescription> parsed = text.ok() ? ParseDescription(*text, name) : text.status();
+  std::vector<std::string> warnings;
+  absl::StatusOr<v1::ClusterDescription> parsed = text.ok() ? ParseDescription(*text, name, &warnings) : text.status();
   if (!parsed.ok()) return FailUsage(session.console(), parsed.status().message());
+  for (const std::string& warning : warnings) PrintError(session.console(), "warning: " + warning);
   *file = {name, *std::move(text)};
   *description = *std::move(parsed);
   return kExitYes;

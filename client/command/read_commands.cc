@@ -186,6 +186,11 @@ ExitCode RunStatus(Session& session, const Arguments& arguments) {
     console.out << "\n" << Paint(absl::StrCat("the coordinator's ", Harmless(trouble)), Tone::kBad, console.colour)
                 << std::endl;
   }
+  std::vector<std::string> warnings = session.settings().warnings;
+  warnings.insert(warnings.end(), response.warnings().begin(), response.warnings().end());
+  for (const std::string& warning : warnings) {
+    if (!session.json()) console.out << "\nwarning: " << Harmless(warning) << std::endl;
+  }
   if (!session.json() && !response.operators_without_rule().empty()) {
     console.out << "\noperators who have connected but match no rule in the access file:\n";
     for (const v1::OperatorWithoutRule& one : response.operators_without_rule()) {

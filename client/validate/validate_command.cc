@@ -36,6 +36,7 @@ absl::StatusOr<std::string> ReadInput(const std::string& path, const std::string
 ValidatedFile ValidateFile(const std::string& path, const std::string& given_kind) {
   ValidatedFile file{given_kind, {path == "-" ? "standard input" : path}};
   FileDiagnostics& diagnostics = file.diagnostics;
+  diagnostics.is_strict = true;
   const absl::StatusOr<std::string> bytes = ReadInput(path, diagnostics.file);
   if (!bytes.ok()) {
     diagnostics.errors.emplace_back(bytes.status().message());

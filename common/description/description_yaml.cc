@@ -112,7 +112,7 @@ constexpr YamlKey kHealth[] = {
     {.key = "client_certificate"},
     {.key = "body", .read = ReadHealthBody},
     {.key = "text", .field = "body", .quoted = true, .older = "body", .verbatim = true},
-    {.key = "version", .quoted = true},
+    {.key = "version", .quoted = true, .free_text = true},
 };
 
 constexpr YamlKey kReadyForNext[] = {
@@ -126,8 +126,8 @@ constexpr YamlKey kTraffic[] = {
     {.key = "requests_per_second", .usual = "50"},
     {.key = "virtual_users", .usual = "20"},
     {.key = "timeout", .usual = "2s"},
-    {.key = "counter_pattern", .quoted = true},
-    {.key = "node_pattern", .quoted = true},
+    {.key = "counter_pattern", .quoted = true, .free_text = true},
+    {.key = "node_pattern", .quoted = true, .free_text = true},
     {.key = "authorities"},
     {.key = "credentials"},
     {.key = "headers", .entries = "header: value", .may_be_empty = true},
@@ -164,10 +164,11 @@ constexpr char kAffinityCookie[] = "JETTYFLEET";
 
 constexpr YamlKey kIdentity[] = {{.key = "archives", .may_be_empty = true},
                                  {.key = "configuration", .may_be_empty = true},
-                                 {.key = "may_differ", .quoted = true, .may_be_empty = true}};
+                                 {.key = "may_differ", .quoted = true, .may_be_empty = true, .free_text = true}};
 
-constexpr YamlKey kParallelSafe[] = {
-    {.key = "by", .usual = nullptr}, {.key = "date", .usual = nullptr}, {.key = "evidence", .usual = nullptr}};
+constexpr YamlKey kParallelSafe[] = {{.key = "by", .usual = nullptr},
+                                     {.key = "date", .usual = nullptr},
+                                     {.key = "evidence", .usual = nullptr, .free_text = true}};
 
 constexpr YamlWord kRecovers[] = {{"by-monitor", v1::RECOVER_UNSPECIFIED}, {"at-once", v1::RECOVER_AT_ONCE}};
 constexpr YamlKey kRecover[] = {
@@ -302,15 +303,15 @@ v1::ClusterDescription FoldLoadBalancers(const v1::ClusterDescription& descripti
 
 constexpr YamlKey kAlerts[] = {
     {.key = "prometheus", .usual = nullptr},
-    {.key = "none_of", .quoted = true},
-    {.key = "stop_on", .quoted = true},
+    {.key = "none_of", .quoted = true, .free_text = true},
+    {.key = "stop_on", .quoted = true, .free_text = true},
 };
 
 constexpr YamlWord kSeverities[] = {{"info", v1::SEVERITY_INFO}, {"warning", v1::SEVERITY_WARNING}};
 constexpr YamlKey kOverride[] = {
     {.key = "id", .usual = nullptr},
     {.key = "severity", .words = kSeverities},
-    {.key = "reason", .usual = nullptr},
+    {.key = "reason", .usual = nullptr, .free_text = true},
     {.key = "until", .usual = nullptr},
 };
 
@@ -320,9 +321,11 @@ constexpr absl::Duration kMostUsualSpread = absl::Minutes(30);
 constexpr uint32_t kMostDays = 3660;
 
 // Of somebody's word about fencing.
-constexpr YamlKey kConsent[] = {{.key = "by", .usual = nullptr}, {.key = "reason", .usual = nullptr}};
-constexpr YamlKey kBlackout[] = {
-    {.key = "from", .usual = nullptr}, {.key = "until", .usual = nullptr}, {.key = "reason", .usual = nullptr}};
+constexpr YamlKey kConsent[] = {{.key = "by", .usual = nullptr},
+                                {.key = "reason", .usual = nullptr, .free_text = true}};
+constexpr YamlKey kBlackout[] = {{.key = "from", .usual = nullptr},
+                                 {.key = "until", .usual = nullptr},
+                                 {.key = "reason", .usual = nullptr, .free_text = true}};
 
 constexpr YamlWord kNodes[] = {{"all", Schedule::NODES_UNSPECIFIED},
                                {"random", Schedule::NODES_RANDOM},
@@ -478,10 +481,11 @@ constexpr YamlKey kCluster[] = {
 
 absl::Span<const YamlKey> DescriptionKeys() { return kCluster; }
 
-absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, absl::string_view file_name) {
+absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, absl::string_view file_name,
+                                                        std::vector<std::string>* warnings) {
   const absl::StatusOr<YamlNode> root = ParseYaml(yaml, file_name);
   if (!root.ok()) return root.status();
-  YamlFile file{std::string(file_name)};
+  YamlFile file(std::string(file_name), warnings);
   v1::ClusterDescription description;
   CheckKind(file, *root);
   ReadKeys(file, *root, "", kCluster, &description);
@@ -500,7 +504,8 @@ absl::Status ErrorInDescription(absl::string_view yaml, absl::string_view file_n
                                 absl::string_view what) {
   const absl::StatusOr<YamlNode> root = ParseYaml(yaml, file_name);
   if (!root.ok()) return root.status();
-  YamlFile file{std::string(file_name)};
+  std::vector<std::string> warnings;
+  YamlFile file(std::string(file_name), &warnings);
   v1::ClusterDescription description;
   ReadKeys(file, *root, "", kCluster, &description);
   file.FailAtPath(path, what);

@@ -3,6 +3,7 @@
 #define JETTYFLEET_COMMON_DESCRIPTION_DESCRIPTION_YAML_H_
 
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -13,8 +14,10 @@ namespace jettyfleet {
 
 // Strict: an unknown, missing or doubled key, a wrong type or a value out of range is InvalidArgument, one line of the
 // form `FILE:LINE:COLUMN: key "x": what is wrong; what to do`. Defaults are filled in, so that the message says all.
-// The result has passed ValidateDescription. `file` is only for messages.
-absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, absl::string_view file);
+// The result has passed ValidateDescription. `file` is only for messages. What looks like a template variable in free
+// text is an error too, unless there are `warnings` to add it to.
+absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, absl::string_view file,
+                                                        std::vector<std::string>* warnings = nullptr);
 
 // An error about what stands at `path` ("nodes[1]") of a description that ParseDescription has read: where in `file` it
 // is, its key, and `what`.

@@ -8,11 +8,15 @@
 
 namespace jettyfleet {
 
-// Returns the first one as a part of `text`, or an empty view. ${NAME} counts only in capitals, because ${user} and its
-// like are the placeholders of requests.
+// Returns the first one that is not escaped as a part of `text`, or an empty view. ${NAME} counts only in capitals,
+// because ${user} and its like are the placeholders of requests.
 absl::string_view FindTemplateVariable(absl::string_view text);
 
 std::string TemplateVariableMessage(absl::string_view variable);
+
+// A file has $${NAME} for a literal ${NAME}.
+std::string EscapeTemplateVariables(std::string text);
+std::string UnescapeTemplateVariables(std::string text);
 
 }  // namespace jettyfleet
 

@@ -14,6 +14,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/description/template_variable.h"
 #include "common/proto_time.h"
 #include "proto/observation.pb.h"
 
@@ -87,7 +88,7 @@ void ReadList(YamlFile& file, const YamlMap& map, const YamlKey& key, Message* m
       const std::string item_path = absl::StrCat(path, "[", reflection.FieldSize(*message, &field), "]");
       ReadKeys(file, *item, item_path, key.keys, reflection.AddMessage(message, &field));
     } else if (field.cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
-      reflection.AddString(message, &field, ReadString(file, *item, path));
+      reflection.AddString(message, &field, (key.free_text ? ReadFreeText : ReadString)(file, *item, path));
     } else {
       reflection.AddUInt32(message, &field, ReadNumber(file, *item, path));
     }
@@ -116,7 +117,7 @@ bool IsWritten(const YamlKey& key, const Message& message) {
 
 void EmitText(YAML::Emitter& out, const YamlKey& key, const std::string& text) {
   if (key.quoted) out << YAML::DoubleQuoted;
-  out << text;
+  out << (key.verbatim ? text : EscapeTemplateVariables(text));
 }
 
 void EmitMap(YAML::Emitter& out, const YamlKey& key, const Message& message) {
@@ -135,7 +136,7 @@ void EmitTextMap(YAML::Emitter& out, const FieldDescriptor& field, const Message
         entry.GetReflection()->GetString(entry, entry.GetDescriptor()->map_value());
   }
   out << YAML::BeginMap;
-  for (const auto& [name, value] : sorted) out << YAML::Key << name << YAML::Value << value;
+  for (const auto& [name, value] : sorted) out << YAML::Key << name << YAML::Value << EscapeTemplateVariables(value);
   out << YAML::EndMap;
 }
 
@@ -219,7 +220,7 @@ void ReadValue(YamlFile& file, const YamlNode& node, const std::string& path, co
   switch (field.cpp_type()) {
     case FieldDescriptor::CPPTYPE_STRING:
       if (key.verbatim) return reflection.SetString(message, &field, ReadVerbatimString(file, node, path));
-      return reflection.SetString(message, &field, ReadString(file, node, path));
+      return reflection.SetString(message, &field, (key.free_text ? ReadFreeText : ReadString)(file, node, path));
     case FieldDescriptor::CPPTYPE_BOOL:
       return reflection.SetBool(message, &field, ReadBool(file, node, path));
     case FieldDescriptor::CPPTYPE_ENUM:

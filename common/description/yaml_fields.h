@@ -54,6 +54,8 @@ struct YamlKey {
   bool needs_unit = false;
   // The text goes to or comes from the application, so it may look like a template variable.
   bool verbatim = false;
+  // The text is prose, a query or a pattern, in which a template variable may be meant literally.
+  bool free_text = false;
   // `read` reads these keys of the surrounding map into the row's field. The JSON Schema lists them in place of the
   // row.
   absl::Span<const YamlKey> group = {};

@@ -53,6 +53,13 @@ void YamlFile::Fail(YamlPosition at, absl::string_view key, absl::string_view me
 
 void YamlFile::NoteAs(const std::string& path, const std::string& written) { written_as_.emplace(path, written); }
 
+void YamlFile::Tolerate(YamlPosition at, absl::string_view key, absl::string_view message) {
+  if (warnings_ == nullptr) return Fail(at, key, message);
+  YamlFile strict(name_);
+  strict.Fail(at, key, message);
+  warnings_->emplace_back(strict.status().message());
+}
+
 void YamlFile::FailAtPath(const std::string& described, absl::string_view message) {
   const auto written = written_as_.find(described);
   const std::string& path = written == written_as_.end() ? described : written->second;
@@ -124,7 +131,14 @@ std::vector<const YamlNode*> YamlMap::List(absl::string_view key, const char* ad
 
 std::string ReadString(YamlFile& file, const YamlNode& node, absl::string_view name) {
   RefuseTemplateVariable(file, node, name);
-  return ReadVerbatimString(file, node, name);
+  return UnescapeTemplateVariables(ReadVerbatimString(file, node, name));
+}
+
+std::string ReadFreeText(YamlFile& file, const YamlNode& node, absl::string_view name) {
+  if (node.kind != YamlNode::Kind::kScalar) return ReadString(file, node, name);
+  const absl::string_view variable = FindTemplateVariable(node.text);
+  if (!variable.empty()) file.Tolerate(node.at, name, TemplateVariableMessage(variable));
+  return UnescapeTemplateVariables(ReadVerbatimString(file, node, name));
 }
 
 std::string ReadVerbatimString(YamlFile& file, const YamlNode& node, absl::string_view name) {

@@ -60,9 +60,13 @@ std::string FormatShortDuration(absl::Duration duration);
 // What one file's readers share: the first error, and where each value stood, by path ("resources[0].clone.max").
 class YamlFile {
  public:
-  explicit YamlFile(std::string name) : name_(std::move(name)) {}
+  // Without `warnings`, the file is read strictly.
+  explicit YamlFile(std::string name, std::vector<std::string>* warnings = nullptr)
+      : name_(std::move(name)), warnings_(warnings) {}
 
   void Fail(YamlPosition at, absl::string_view key, absl::string_view message);
+  // This is for what an earlier version has read as its author meant. It is an error only if the reading is strict.
+  void Tolerate(YamlPosition at, absl::string_view key, absl::string_view message);
   // An error about the value at the path `described`, or about the closest one around it that stood in the file.
   void FailAtPath(const std::string& described, absl::string_view message);
   void Note(const std::string& path, YamlPosition at) { positions_.emplace(path, at); }
@@ -72,6 +76,7 @@ class YamlFile {
 
  private:
   const std::string name_;
+  std::vector<std::string>* const warnings_;
   std::map<std::string, YamlPosition> positions_;
   std::map<std::string, std::string> written_as_;
   absl::Status status_;
@@ -100,8 +105,10 @@ class YamlMap {
 };
 
 // Single values, for the items of lists. `name` is what messages call them.
-// All but ReadVerbatimString refuse an unrendered template variable.
+// An unrendered template variable is ignored by ReadVerbatimString, tolerated by ReadFreeText, and refused by the
+// others.
 std::string ReadVerbatimString(YamlFile& file, const YamlNode& node, absl::string_view name);
+std::string ReadFreeText(YamlFile& file, const YamlNode& node, absl::string_view name);
 std::string ReadString(YamlFile& file, const YamlNode& node, absl::string_view name);
 uint32_t ReadNumber(YamlFile& file, const YamlNode& node, absl::string_view name);
 absl::Duration ReadDuration(YamlFile& file, const YamlNode& node, absl::string_view name, bool needs_unit = false);

@@ -254,6 +254,7 @@ std::string NodeNotes(const v1::ClusterStatus& cluster, const v1::HostStatus& ho
   if (!host.certificate_problem().empty()) {
     notes.push_back(absl::StrCat("a new certificate is not in use: ", host.certificate_problem()));
   }
+  notes.insert(notes.end(), host.warnings().begin(), host.warnings().end());
   return absl::StrJoin(notes, ", ");
 }
 

@@ -79,8 +79,12 @@ std::vector<ConfKey> KeysOfShipped(const ShippedProgram& program, const ConfSect
     const auto uses_it = [&](const ShippedProgram& other) {
       return absl::c_linear_search(OptionsOf(other), entry.key);
     };
-    if (FindConfKey(keys, entry.key) != nullptr || absl::c_none_of(kShippedPrograms, uses_it)) continue;
-    diagnostics->Warn(entry.line, absl::StrCat("the program ", program.name, " ignores '", entry.key, "'"));
+    if (FindConfKey(keys, entry.key) != nullptr) continue;
+    if (absl::c_any_of(kShippedPrograms, uses_it)) {
+      diagnostics->Warn(entry.line, absl::StrCat("the program ", program.name, " ignores '", entry.key, "'"));
+    } else {
+      diagnostics->Tolerate(entry.line, UnknownKeyMessage(entry, keys));
+    }
     keys.push_back(OptionKey(entry.key, ConfKey::Form::kForeignText));
   }
   return keys;
@@ -166,7 +170,7 @@ std::vector<Recipient> ReadNotifyConf(absl::string_view bytes, FileDiagnostics* 
   if (!diagnostics->errors.empty()) return {};
   std::vector<Recipient> recipients;
   for (std::size_t i = 1; i < sections.size(); ++i) {
-    FileDiagnostics of_section{diagnostics->file};
+    FileDiagnostics of_section{.file = diagnostics->file, .is_strict = diagnostics->is_strict};
     recipients.push_back(ReadRecipient(sections[i], &of_section));
     absl::c_move(of_section.errors, std::back_inserter(diagnostics->errors));
     absl::c_move(of_section.warnings, std::back_inserter(diagnostics->warnings));

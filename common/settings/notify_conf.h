@@ -12,6 +12,10 @@
 
 namespace jettyfleet {
 
+// The coordinator cannot read notify.conf, so it sends this in place of a notice to get the file's warnings. An earlier
+// jettyfleet-notify refuses it, and notifies nobody.
+inline constexpr char kSettingsQuestion[] = "check-settings";
+
 inline constexpr std::size_t kNotifyConfLimitBytes = 256 << 10;
 
 struct Recipient {

@@ -107,6 +107,16 @@ class AssignmentReader {
   std::map<std::string, std::string> values_;
 };
 
+// The patterns are those of the script's function `is_for_a_shell`.
+bool IsForAShell(const std::string& line, const std::string& file) {
+  const RE2 shell(R"(^[ \t]*([.]|source|export|unset|set|eval|if|case|for|test|\[|umask|ulimit)[ \t]|^[^#]*[$`])",
+                  RE2::Latin1);
+  std::string name;
+  if (RE2::PartialMatch(line, shell)) return true;
+  if (!RE2::PartialMatch(line, RE2("^[ \t]*([A-Za-z_][A-Za-z0-9_]*)=", RE2::Latin1), &name)) return false;
+  return RE2::PartialMatch(file, RE2(absl::StrCat(R"(([$][{]?|export[ \t](.*[ \t])?))", name, R"(\b)"), RE2::Latin1));
+}
+
 }  // namespace
 
 void CheckOsUpdateConf(absl::string_view bytes, FileDiagnostics* diagnostics) {
@@ -121,7 +131,10 @@ void CheckOsUpdateConf(absl::string_view bytes, FileDiagnostics* diagnostics) {
       line.pop_back();
       absl::StrAppend(&line, lines[next++]);
     }
-    if (const std::string error = reader.ReadLine(line); !error.empty()) return diagnostics->Error(number, error);
+    const std::string error = reader.ReadLine(line);
+    if (error.empty()) continue;
+    const bool is_run = IsForAShell(std::string(lines[static_cast<std::size_t>(number) - 1]), text);
+    return is_run ? diagnostics->Tolerate(number, error) : diagnostics->Error(number, error);
   }
 }
 

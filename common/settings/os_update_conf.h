@@ -2,10 +2,15 @@
 #ifndef JETTYFLEET_COMMON_SETTINGS_OS_UPDATE_CONF_H_
 #define JETTYFLEET_COMMON_SETTINGS_OS_UPDATE_CONF_H_
 
+#include <cstddef>
+
 #include "absl/strings/string_view.h"
 #include "common/settings/syntax.h"
 
 namespace jettyfleet {
+
+inline constexpr char kOsUpdateConfPath[] = "/etc/jettyfleet/os-update.conf";
+inline constexpr std::size_t kOsUpdateConfLimitBytes = 64 << 10;
 
 // Reports the first error that the task would report. A test runs both on the same cases.
 void CheckOsUpdateConf(absl::string_view bytes, FileDiagnostics* diagnostics);

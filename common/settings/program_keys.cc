@@ -112,7 +112,7 @@ constexpr ConfKey kCoordinatorKeys[] = {
     {.name = "listen", .check = ListenValue},
     // A value that was merely left out must not turn a protection off.
     {.name = "pki", .empty = ConfKey::Empty::kOnlyQuoted},
-    {.name = "deny-list", .empty = ConfKey::Empty::kOnlyQuoted},
+    {.name = "deny-list", .empty = ConfKey::Empty::kBetterQuoted},
     {.name = "access", .empty = ConfKey::Empty::kOnlyQuoted},
     {.name = "state"},
     OptionalKey("host"),
@@ -131,8 +131,11 @@ constexpr ConfKey kCoordinatorKeys[] = {
 };
 
 constexpr ConfKey kClientKeys[] = {
-    {.name = "coordinator", .form = ConfKey::Form::kHostList, .check = CoordinatorValue},
-    {.name = "certs"},
+    {.name = "coordinator",
+     .form = ConfKey::Form::kHostList,
+     .repeat = ConfKey::Repeat::kReplaces,
+     .check = CoordinatorValue},
+    {.name = "certs", .repeat = ConfKey::Repeat::kReplaces},
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
@@ -19,6 +20,10 @@ namespace {
 
 using Form = ConfKey::Form;
 using Items = std::vector<std::string>;
+
+constexpr char kNoValue[] = "has no value; set one, or remove the line";
+constexpr char kUnexpanded[] =
+    "contains an unexpanded variable; replace it with its value, or write $${ for a literal ${";
 
 CommentStart CommentStartOf(Form form) {
   if (form == Form::kPassword) return CommentStart::kNowhere;
@@ -66,9 +71,7 @@ absl::StatusOr<Items> SplitValue(const ConfEntry& entry, Form form) {
 
 absl::StatusOr<std::string> CheckItem(const std::string& item, const ConfKey& key) {
   if (IsFreeForm(key.form)) return item;
-  if (absl::StrContains(item, "{{") || absl::StrContains(item, "${")) {
-    return absl::InvalidArgumentError("contains an unexpanded variable; replace the variable with its value");
-  }
+  if (absl::StrContains(item, "{{") && key.form != Form::kText) return absl::InvalidArgumentError(kUnexpanded);
   for (const char* const quote : {"“", "”", "„", "‘", "’"}) {
     if (absl::StartsWith(item, quote)) return absl::InvalidArgumentError("has curly quotes; use straight quotes");
   }
@@ -76,19 +79,39 @@ absl::StatusOr<std::string> CheckItem(const std::string& item, const ConfKey& ke
   return key.check(item);
 }
 
-absl::StatusOr<Items> ReadValue(const ConfEntry& entry, const ConfKey& key) {
+// Replaces each "$${" with "${". A token may contain what looks like a variable, so that is tolerated.
+std::string WithoutEscapes(const std::string& item, const ConfEntry& entry, Form form, FileDiagnostics* diagnostics) {
+  if (IsFreeForm(form)) return item;
+  const bool has_braces = form == Form::kText && absl::StrContains(item, "{{");
+  if (has_braces || absl::StrContains(absl::StrReplaceAll(item, {{"$${", ""}}), "${")) {
+    diagnostics->Tolerate(entry.line, absl::StrCat("'", entry.key, "' ", kUnexpanded));
+  }
+  return absl::StrReplaceAll(item, {{"$${", "${"}});
+}
+
+absl::StatusOr<Items> ReadValue(const ConfEntry& entry, const ConfKey& key, FileDiagnostics* diagnostics) {
   absl::StatusOr<Items> items = SplitValue(entry, key.form);
   if (!items.ok()) return items;
   std::erase(*items, "");
-  const bool may_be_empty = key.empty == ConfKey::Empty::kAllowed ||
-                            (key.empty == ConfKey::Empty::kOnlyQuoted && BeginsWithQuote(entry.text));
-  if (items->empty() && !may_be_empty) return absl::InvalidArgumentError("has no value; set one, or remove the line");
-  for (std::string& item : *items) {
-    const absl::StatusOr<std::string> checked = CheckItem(item, key);
-    if (!checked.ok()) return checked.status();
-    item = *checked;
+  const bool may_be_empty =
+      key.empty == ConfKey::Empty::kAllowed || (key.empty != ConfKey::Empty::kRefused && BeginsWithQuote(entry.text));
+  if (items->empty() && !may_be_empty) {
+    if (key.empty != ConfKey::Empty::kBetterQuoted) return absl::InvalidArgumentError(kNoValue);
+    diagnostics->Tolerate(entry.line, absl::StrCat("'", key.name, "' ", kNoValue));
   }
-  return items;
+  Items valid;
+  for (const std::string& item : *items) {
+    const absl::StatusOr<std::string> checked = CheckItem(WithoutEscapes(item, entry, key.form, diagnostics), key);
+    if (checked.ok()) {
+      valid.push_back(*checked);
+    } else if (key.form == Form::kList && key.repeat == ConfKey::Repeat::kAdds) {
+      // Each item of such a list allows something, so leaving one out is safe.
+      diagnostics->Tolerate(entry.line, absl::StrCat("'", key.name, "' ", checked.status().message()));
+    } else {
+      return checked.status();
+    }
+  }
+  return valid;
 }
 
 // Appending a line to a file without a final newline joins two settings, as in "state = /srv/fleetdebug = true".
@@ -109,14 +132,6 @@ void WarnOfAmbiguousComment(const ConfEntry& entry, Form form, FileDiagnostics* 
                                  "; put the value in quotes to show where it ends"));
 }
 
-std::string UnknownKeyMessage(const ConfEntry& entry, absl::Span<const ConfKey> keys) {
-  // A token that was wrapped onto a line of its own looks like a key if it ends with base64 padding.
-  const bool may_be_secret = entry.text.empty() || entry.text == "=" || absl::c_any_of(entry.key, absl::ascii_isdigit);
-  const auto name = [](std::string* out, const ConfKey& key) { absl::StrAppend(out, key.name); };
-  return absl::StrCat("unknown key", may_be_secret ? "" : absl::StrCat(" '", entry.key, "'"), "; valid keys are ",
-                      absl::StrJoin(keys, ", ", name));
-}
-
 void AddValue(const ConfKey& key, const ConfValue& value, bool is_adjacent, ConfValues* values,
               FileDiagnostics* diagnostics) {
   ConfValue& first = values->try_emplace(std::string(key.name), value).first->second;
@@ -125,12 +140,23 @@ void AddValue(const ConfKey& key, const ConfValue& value, bool is_adjacent, Conf
     first.items.insert(first.items.end(), value.items.begin(), value.items.end());
     return;
   }
-  diagnostics->Error(
-      value.line, absl::StrCat("'", key.name, "' is already set on line ", first.line, "; remove one of the two lines",
-                               key.form == Form::kHostList ? ", or list both values on one line" : ""));
+  const std::string message =
+      absl::StrCat("'", key.name, "' is already set on line ", first.line, "; remove one of the two lines",
+                   key.form == Form::kHostList ? ", or list both values on one line" : "");
+  if (key.repeat != ConfKey::Repeat::kReplaces) return diagnostics->Error(value.line, message);
+  diagnostics->Tolerate(value.line, message);
+  first = value;
 }
 
 }  // namespace
+
+std::string UnknownKeyMessage(const ConfEntry& entry, absl::Span<const ConfKey> keys) {
+  // A token that was wrapped onto a line of its own looks like a key if it ends with base64 padding.
+  const bool may_be_secret = entry.text.empty() || entry.text == "=" || absl::c_any_of(entry.key, absl::ascii_isdigit);
+  const auto name = [](std::string* out, const ConfKey& key) { absl::StrAppend(out, key.name); };
+  return absl::StrCat("unknown key", may_be_secret ? "" : absl::StrCat(" '", entry.key, "'"), "; valid keys are ",
+                      absl::StrJoin(keys, ", ", name));
+}
 
 ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const ConfKey> keys,
                            FileDiagnostics* diagnostics) {
@@ -142,7 +168,7 @@ ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const
       diagnostics->Error(entry.line, UnknownKeyMessage(entry, keys));
     } else if (HoldsSecondSetting(entry, key->form, keys)) {
       diagnostics->Error(entry.line, "this line contains two settings; put each on its own line");
-    } else if (const absl::StatusOr<Items> items = ReadValue(entry, *key); !items.ok()) {
+    } else if (const absl::StatusOr<Items> items = ReadValue(entry, *key, diagnostics); !items.ok()) {
       diagnostics->Error(entry.line, absl::StrCat("'", key->name, "' ", items.status().message()));
     } else {
       WarnOfAmbiguousComment(entry, key->form, diagnostics);

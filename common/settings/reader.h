@@ -23,9 +23,9 @@ struct ConfKey {
     kForeignText,  // Only the site's own program knows its syntax.
     kPassword,     // Without quotes it extends to the end of the line.
   };
-  enum class Empty { kRefused, kOnlyQuoted, kAllowed };
+  enum class Empty { kRefused, kOnlyQuoted, kBetterQuoted, kAllowed };
   // A key may always be repeated with the same value.
-  enum class Repeat { kRefused, kAddsIfAdjacent, kAdds };
+  enum class Repeat { kRefused, kAddsIfAdjacent, kAdds, kReplaces };
   // Returns the value in its canonical form, or an error whose message can follow the key's name.
   using Check = absl::StatusOr<std::string> (*)(const std::string& value);
 
@@ -46,7 +46,10 @@ using ConfValues = std::map<std::string, ConfValue>;
 ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const ConfKey> keys,
                            FileDiagnostics* diagnostics);
 
-// Does the same for a file without sections.
+// Names the valid keys, and the entry's key unless that may be a part of a secret.
+std::string UnknownKeyMessage(const ConfEntry& entry, absl::Span<const ConfKey> keys);
+
+// Does the same as ReadConfEntries for a file without sections.
 ConfValues ReadConf(absl::string_view bytes, absl::Span<const ConfKey> keys, FileDiagnostics* diagnostics);
 
 // Returns the key's items with commas between them, or an empty text if it is not set.

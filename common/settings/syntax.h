@@ -15,10 +15,14 @@ namespace jettyfleet {
 struct FileDiagnostics {
   void Error(int line, absl::string_view message);
   void Warn(int line, absl::string_view message);
+  // This is for a mistake with which an earlier version has worked as the file's author meant. Only a strict reader,
+  // which `jettyfleet validate` is, counts it as an error.
+  void Tolerate(int line, absl::string_view message) { is_strict ? Error(line, message) : Warn(line, message); }
 
   std::string file;
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
+  bool is_strict = false;
 };
 
 struct ConfEntry {

@@ -90,7 +90,8 @@ void AccessFile::Follow() {
   read_once_ = true;
   file_ = now;
   const absl::StatusOr<std::string> text = ReadSmallFile(path_, kFileLimitBytes);
-  absl::StatusOr<v1::AccessRules> rules = text.ok() ? ParseAccessRules(*text, path_) : text.status();
+  view_.warnings.clear();
+  absl::StatusOr<v1::AccessRules> rules = text.ok() ? ParseAccessRules(*text, path_, &view_.warnings) : text.status();
   if (rules.ok()) {
     if (*text != view_.text) ++view_.version;
     policy_.SetRules(*std::move(rules));

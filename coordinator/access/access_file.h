@@ -51,6 +51,7 @@ class AccessFile {
     std::string text;      // read last without an error
     int version = 0;       // counts up when other rules are in force
     absl::Status problem;  // with the file
+    std::vector<std::string> warnings;
   };
   View Look();
   std::set<std::string> EverNamed();

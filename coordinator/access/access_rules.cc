@@ -125,16 +125,23 @@ void CheckNames(const v1::AccessRules& rules, YamlFile* file) {
     for (const std::string& member : group.members()) {
       CheckName(member, path + ".members", "the name of a certificate", file);
     }
+  }
+}
+
+void CheckGroupsAreUsed(const v1::AccessRules& rules, YamlFile* file) {
+  for (int i = 0; i < rules.groups_size(); ++i) {
+    const v1::AccessGroup& group = rules.groups(i);
     if (absl::c_any_of(rules.rules(), [&group](const v1::AccessRule& rule) { return Has(rule.who(), group.name()); })) {
       continue;
     }
-    file->FailAtPath(path + ".name",
+    file->FailAtPath(absl::StrCat("groups[", i, "].name"),
                      absl::StrCat("group ", QuoteInput(group.name()),
                                   " is not used by any rule; add the group to a rule's 'who' list, or remove it"));
   }
 }
 
-absl::StatusOr<v1::AccessRules> Parse(absl::string_view text, absl::string_view file, bool checks_names) {
+absl::StatusOr<v1::AccessRules> Parse(absl::string_view text, absl::string_view file, bool checks_names,
+                                      std::vector<std::string>* warnings = nullptr) {
   const absl::StatusOr<YamlNode> tree = ParseYaml(SavedText(text), file);
   if (!tree.ok()) return tree.status();
   YamlFile yaml{std::string(file)};
@@ -143,6 +150,10 @@ absl::StatusOr<v1::AccessRules> Parse(absl::string_view text, absl::string_view 
   if (yaml.status().ok()) CheckRules(rules, &yaml);
   if (yaml.status().ok() && checks_names) CheckNames(rules, &yaml);
   if (!yaml.status().ok()) return yaml.status();
+  if (checks_names) CheckGroupsAreUsed(rules, &yaml);
+  if (yaml.status().ok()) return rules;
+  if (warnings == nullptr) return yaml.status();
+  warnings->emplace_back(yaml.status().message());
   return rules;
 }
 
@@ -219,8 +230,9 @@ absl::string_view RightName(Right right) {
   return found == kRights.end() ? "change" : found->first;
 }
 
-absl::StatusOr<v1::AccessRules> ParseAccessRules(absl::string_view text, absl::string_view file) {
-  return Parse(text, file, /*checks_names=*/true);
+absl::StatusOr<v1::AccessRules> ParseAccessRules(absl::string_view text, absl::string_view file,
+                                                 std::vector<std::string>* warnings) {
+  return Parse(text, file, /*checks_names=*/true, warnings);
 }
 
 absl::StatusOr<v1::AccessRules> ParseStoredAccessRules(absl::string_view text, absl::string_view file) {

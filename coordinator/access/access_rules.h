@@ -15,8 +15,10 @@
 
 namespace jettyfleet {
 
-// Returns InvalidArgument with "FILE:LINE:COLUMN: what is wrong".
-absl::StatusOr<v1::AccessRules> ParseAccessRules(absl::string_view text, absl::string_view file);
+// Returns InvalidArgument with "FILE:LINE:COLUMN: what is wrong". A group that no rule uses is an error unless there
+// are `warnings` to add it to.
+absl::StatusOr<v1::AccessRules> ParseAccessRules(absl::string_view text, absl::string_view file,
+                                                 std::vector<std::string>* warnings = nullptr);
 // Parses rules that an earlier version has accepted, which did not check names and unused groups.
 absl::StatusOr<v1::AccessRules> ParseStoredAccessRules(absl::string_view text, absl::string_view file);
 

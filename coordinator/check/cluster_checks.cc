@@ -74,11 +74,33 @@ Verdict Certificates(const CheckInput& input) {
     if (not_seen.empty()) return verdict;
     return Unknown(absl::StrCat("no certificate information from the agents on ", absl::StrJoin(not_seen, ", ")));
   }
+  if (ending == 0)
+    verdict.remedy = "correct what the coordinator reports; 'jettyfleet validate FILE' checks an access file";
   return Failed(verdict,
                 ending == 0 ? "the coordinator cannot use a file that was installed for it"
                             : absl::StrCat(ending, ending == 1 ? " certificate" : " certificates",
                                            " expired, or about to expire"),
                 hosts);
+}
+
+Verdict HostWarnings(const CheckInput& input) {
+  Verdict verdict = Passed("no agent has a warning");
+  std::set<std::string> hosts;
+  std::set<std::string> not_seen;
+  for (const auto* const all : {&input.view.nodes, &input.view.load_balancers}) {
+    for (const auto& [name, host] : *all) {
+      if (!host.connected) {
+        if (!input.view.hosts_out.contains(name) && !HasLeft(input.view, name)) not_seen.insert(name);
+        continue;
+      }
+      // A node with a check port is among the load balancers too.
+      if (hosts.contains(name)) continue;
+      for (const std::string& warning : host.warnings) verdict.evidence.emplace_back(name, warning);
+      if (!host.warnings.empty()) hosts.insert(name);
+    }
+  }
+  if (!hosts.empty()) return Failed(verdict, verdict.evidence.front().second, hosts);
+  return not_seen.empty() ? verdict : Unknown(absl::StrCat("no agent is connected on ", absl::StrJoin(not_seen, ", ")));
 }
 
 Verdict NodesOnline(const CheckInput& input) {
@@ -323,6 +345,10 @@ std::vector<Check> ClusterChecks() {
        "run 'jettyfleet pki renew --dir /etc/jettyfleet/authority --out new' and install the new files as "
        "/usr/share/doc/jettyfleet*/install.md shows; no restart is needed",
        Certificates, nullptr},
+      {"cluster.agent-warnings", v1::SEVERITY_WARNING, "No agent has a warning",
+       "each agent's settings, its check ports, and whether an installed upgrade would start",
+       "The host works, but it shows more than it should, or its agent may not start again.",
+       "do what the warning says on that host", HostWarnings, nullptr},
       {"cluster.nodes", v1::SEVERITY_FATAL, "Every node is online", "crm_mon on the DC",
        "Other nodes carry the load of a node that is offline or in standby. On a node in maintenance mode, Pacemaker "
        "does not recover failed resources.",

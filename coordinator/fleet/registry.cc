@@ -231,6 +231,7 @@ void Registry::Connected(const HostKey& key, const v1::Hello& hello, absl::Time 
   }
   host.certificate_ends_at = certificate_ends_at;
   host.certificate_problem.clear();
+  host.warnings.clear();
   host.fresh = Freshness{};
   host.report.Clear();
   host.has_lost_out_record = false;
@@ -303,6 +304,7 @@ void Registry::TakeChange(const HostKey& key, const v1::HostChange& change, absl
   }
   if (change.has_patches()) *report.mutable_patches() = change.patches();
   if (change.leases_changed()) *report.mutable_leases() = change.leases();
+  if (change.warnings_changed()) host.warnings.assign(change.warnings().begin(), change.warnings().end());
   if (change.has_certificate_ends_at()) {
     host.certificate_ends_at = FromProto(change.certificate_ends_at());
     host.certificate_problem = change.certificate_problem();

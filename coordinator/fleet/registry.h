@@ -59,6 +59,8 @@ class Registry {
   absl::Time certificate_end() const { return certificate_ends_at_; }
   void set_coordinator_troubles(const std::vector<std::string>& troubles);
   const std::vector<std::string>& coordinator_troubles() const { return coordinator_troubles_; }
+  void set_coordinator_warnings(std::vector<std::string> warnings) { coordinator_warnings_ = std::move(warnings); }
+  const std::vector<std::string>& coordinator_warnings() const { return coordinator_warnings_; }
 
   void SetStartTimes(const std::string& cluster, std::map<std::string, absl::Duration> times) {
     Cluster(cluster).start_times = std::move(times);
@@ -115,6 +117,7 @@ class Registry {
   absl::Time certificate_ends_at_;
   bool hides_names_ = false;
   std::vector<std::string> coordinator_troubles_;
+  std::vector<std::string> coordinator_warnings_;
   std::map<std::string, ClusterView> clusters_;
   std::map<std::string, v1::ClusterDescription> asked_about_;  // by cluster
   std::map<std::string, HostView> load_balancers_;

@@ -50,6 +50,7 @@ struct HostView {
   std::string installation_id;
   // Of its agent; InfiniteFuture: it is not known, or has none.
   absl::Time certificate_ends_at = absl::InfiniteFuture();
+  std::vector<std::string> warnings;
   std::string certificate_problem;  // why its agent does not take a newer one; empty: none lies there
   // The host is out, and its agent has no record of that.
   bool has_lost_out_record = false;

@@ -22,7 +22,8 @@ constexpr std::size_t kLongestNotice = 64 << 10;
 v1::NoticeAnswer Answer(const absl::StatusOr<std::string>& text) {
   v1::NoticeAnswer answer;
   v1::Notice notice;
-  if (!text.ok() || !google::protobuf::util::JsonStringToMessage(*text, &notice).ok()) {
+  const bool asks_for_warnings = text.ok() && *text == kSettingsQuestion;
+  if (!asks_for_warnings && (!text.ok() || !google::protobuf::util::JsonStringToMessage(*text, &notice).ok())) {
     answer.set_error("the message received is not a valid notification");
     return answer;
   }
@@ -35,6 +36,10 @@ v1::NoticeAnswer Answer(const absl::StatusOr<std::string>& text) {
   }
   FileDiagnostics diagnostics{kRecipients};
   const std::vector<Recipient> recipients = ReadNotifyConf(*file, &diagnostics);
+  if (asks_for_warnings) {
+    for (const std::string& warning : diagnostics.warnings) answer.add_warnings(warning);
+    return answer;
+  }
   if (recipients.empty() && !diagnostics.errors.empty()) {
     answer.set_error(diagnostics.errors.front());
     return answer;

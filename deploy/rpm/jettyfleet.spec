@@ -76,6 +76,8 @@ if [ -d /run/systemd/system ]; then
     if [ $1 -eq 1 ]; then systemctl start jettyfleet-agent.service || :; fi
 fi
 /usr/lib/jettyfleet/set-up-check-ports || :
+# The program reads its settings before it prints its version.
+jettyfleet-agent --version >/dev/null || echo "jettyfleet-agent: this version will not start until that is corrected" >&2
 
 %preun agent
 if [ $1 -eq 0 ]; then
@@ -102,6 +104,8 @@ if [ -d /run/systemd/system ]; then
     if [ $1 -eq 1 ]; then systemctl start jettyfleet-notify.socket jettyfleet-coordinator.service || :; fi
     systemctl try-restart jettyfleet-standby.service || :
 fi
+jettyfleet-coordinator --version >/dev/null ||
+    echo "jettyfleet-coordinator: this version will not start until that is corrected" >&2
 
 %preun coordinator
 if [ $1 -eq 0 ]; then

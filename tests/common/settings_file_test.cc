@@ -22,7 +22,8 @@ std::string Read(const std::string& text) {
   CLI::App app;
   app.allow_config_extras(CLI::config_extras_mode::error);
   const ConfKey keys[] = {{"coordinator"}, {"node"}, {"cluster"}};
-  app.config_formatter(SettingsFormatter(app, keys));
+  std::vector<std::string> warnings;
+  app.config_formatter(SettingsFormatter(app, keys, &warnings));
   app.set_config("--config", path);
   app.add_option("--coordinator", coordinator);
   app.add_option("--node", node)->required();
@@ -58,7 +59,8 @@ TEST(SettingsFile, AnErrorDoesNotBlockUndoAndEmptyValuesEnableNothing) {
   std::vector<std::string> paths;
   bool debug = false;
   CLI::App app;
-  app.config_formatter(SettingsFormatter(app, AgentConfKeys(), {"undo"}));
+  std::vector<std::string> warnings;
+  app.config_formatter(SettingsFormatter(app, AgentConfKeys(), &warnings, {"undo"}));
   app.set_config("--config", directory / "agent.conf");
   app.add_option("--node", node);
   app.add_option("--archives-below", paths);

@@ -31,7 +31,7 @@ TEST(UpgradeTest, WhatIsNoCodeOfAFileDoesNotCount) {
 TEST(UpgradeTest, IsDueAtTheSecondQuietLook) {
   std::string replaced;
   bool idle = true;
-  Upgrade upgrade([&] { return replaced; });
+  Upgrade upgrade([&] { return replaced; }, absl::OkStatus);
   const auto due = [&] { return upgrade.Due([&] { return idle; }); };
   EXPECT_FALSE(due());
   EXPECT_FALSE(due());
@@ -42,6 +42,16 @@ TEST(UpgradeTest, IsDueAtTheSecondQuietLook) {
   idle = true;
   EXPECT_FALSE(due());
   EXPECT_TRUE(due());
+}
+
+TEST(UpgradeTest, TheOldProcessStaysWhileTheNewVersionWouldNotStart) {
+  absl::Status starts = absl::FailedPreconditionError("agent.conf:3: unknown key");
+  Upgrade upgrade([] { return "/usr/bin/jettyfleet-agent"; }, [&] { return starts; });
+  const auto idle = [] { return true; };
+  for (int look = 0; look < 3; ++look) EXPECT_FALSE(upgrade.Due(idle));
+  EXPECT_NE(upgrade.problem().find("agent.conf:3"), std::string::npos);
+  starts = absl::OkStatus();
+  EXPECT_TRUE(upgrade.Due(idle));
 }
 
 }  // namespace

@@ -293,11 +293,23 @@ Dpkg::Options {{ "--admindir={self.top}/dpkg"; "--instdir={self.top}/root"; "--f
                             ("SECURITY_ONLY", "NAME=VALUE"), ("SECURITY_ONLY: yes", "NAME=VALUE"),
                             ("SECURITY_ONLY={{ security }}", "yes or no"), ('SECURITY_ONLY="yes', "quote"),
                             ("S\0E\0C\0", "NAME=VALUE"), ("LOCK_WAIT=10m", "seconds"), ("MANAGER=yum", "apt or dnf"),
-                            ("HALF_CONFIGURED=a b", "NAME=VALUE"), ("HALF_CONFIGURED=$(hostname)", "NAME=VALUE"),
+                            ("HALF_CONFIGURED=a b", "NAME=VALUE"), ("HALF_CONFIGURED=$(false)", "NAME=VALUE"),
+                            ("export SECURITY_ONLY=maybe", "yes or no"),
                             ("PROXY=http://ada:s3cret@127.0.0.1", "PROXY is not a setting")):
             with self.subTest(line):
                 self.settings.write_text(f"MANAGER=apt\n# a comment\n{line}\n")
                 self.assertNotIn("s3cret", self.refused(f"{self.settings}:3: ", words))
+
+    def test_a_file_that_was_written_for_a_shell_is_run_with_a_warning(self) -> None:
+        self.two_kinds_of_updates()
+        (self.top / "site.sh").write_text("SECURITY_ONLY=yes\n")
+        self.settings.write_text(f"MANAGER=apt\nexport NEEDRESTART_MODE=a\n. {self.top}/site.sh\n")
+        plan = self.task()
+        self.assertEqual(plan.returncode, 0, plan)
+        self.assertIn(f"warning: {self.settings}:2: NEEDRESTART_MODE is not a setting", plan.stdout)
+        self.assertIn("os-update: security updates only", plan.stdout)
+        self.settings.chmod(0o666)
+        self.refused("NEEDRESTART_MODE is not a setting")
 
     def test_settings_that_cannot_be_read_are_not_the_defaults(self) -> None:
         self.sources()

@@ -212,6 +212,8 @@ bool AccessJudge::StripPart(const Identity& who, Message* part, std::map<std::st
     auto& troubles = *status->mutable_troubles();
     const auto is_hidden = [&](const std::string& trouble) { return NamesHiddenCluster(who, trouble); };
     troubles.erase(std::remove_if(troubles.begin(), troubles.end(), is_hidden), troubles.end());
+    // They quote the coordinator's files, such as the names of groups.
+    status->clear_warnings();
   }
   const google::protobuf::Reflection& reflection = *part->GetReflection();
   std::vector<const FieldDescriptor*> fields;

@@ -40,6 +40,7 @@ void AddHost(const HostView& host, bool summary, v1::HostStatus* status) {
     *status->mutable_certificate_ends_at() = ToProto(host.certificate_ends_at);
     status->set_certificate_problem(host.certificate_problem);
   }
+  status->mutable_warnings()->Assign(host.warnings.begin(), host.warnings.end());
   *status->mutable_report() = host.report;
 }
 

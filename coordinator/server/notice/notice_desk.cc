@@ -19,6 +19,7 @@
 #include "absl/time/clock.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "common/settings/notify_conf.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -29,6 +30,7 @@ constexpr int kAtOnce = 50;
 constexpr absl::Duration kFirstBackoff = absl::Seconds(10);
 constexpr absl::Duration kLongestBackoff = absl::Minutes(10);
 constexpr absl::Duration kGivenUpAfter = absl::Hours(24);
+constexpr absl::Duration kWarningsInterval = absl::Minutes(1);
 constexpr std::size_t kMostWaiting = 1000;
 
 constexpr char kWaiting[] = "notice/";
@@ -75,6 +77,30 @@ int Exchange(int fd, absl::string_view text, absl::Time until, const std::atomic
   }
 }
 
+absl::StatusOr<v1::NoticeAnswer> AskNotifier(const std::string& socket, const std::string& text, absl::Duration timeout,
+                                             const std::atomic<bool>& stop) {
+  sockaddr_un address = {};
+  address.sun_family = AF_UNIX;
+  if (socket.size() >= sizeof address.sun_path) return Unreachable(socket, "the path is too long for a socket");
+  std::memcpy(address.sun_path, socket.c_str(), socket.size());
+  const UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const timeval longest = absl::ToTimeval(kLookAtStop);
+  if (!fd.ok() || setsockopt(fd.get(), SOL_SOCKET, SO_RCVTIMEO, &longest, sizeof longest) < 0 ||
+      setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &longest, sizeof longest) < 0 ||
+      connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) < 0) {
+    return Unreachable(socket, std::strerror(errno));
+  }
+  std::string answer;
+  const int error = Exchange(fd.get(), text, absl::Now() + timeout, stop, &answer);
+  if (error == EAGAIN) return Unreachable(socket, absl::StrCat("no answer within ", absl::FormatDuration(timeout)));
+  if (error != 0) return Unreachable(socket, std::strerror(error));
+  v1::NoticeAnswer parsed;
+  if (answer.empty() || !google::protobuf::util::JsonStringToMessage(answer, &parsed).ok()) {
+    return Unreachable(socket, "the program exited without responding; see journalctl -u 'jettyfleet-notify@*'");
+  }
+  return parsed;
+}
+
 }  // namespace
 
 absl::Status NoticeDesk::Open() {
@@ -98,7 +124,19 @@ absl::Status NoticeDesk::Open() {
   return absl::OkStatus();
 }
 
-void NoticeDesk::Start() { LookIn(absl::ZeroDuration()); }
+void NoticeDesk::Start() {
+  LookIn(absl::ZeroDuration());
+  ReadWarnings();
+}
+
+void NoticeDesk::ReadWarnings() {
+  aside_.Post([this] {
+    core_.Post([this, warnings = hands_.read_warnings()] {
+      warnings_ = warnings;
+      if (!warnings_.empty()) core_.PostAfter(kWarningsInterval, [this] { ReadWarnings(); });
+    });
+  });
+}
 
 void NoticeDesk::OnChanged(const std::string& cluster) {
   const auto view = registry_.clusters().find(cluster);
@@ -237,30 +275,17 @@ void NoticeDesk::Test(const std::string& who, Tested tested) {
 
 absl::StatusOr<v1::NoticeAnswer> SendNotice(const std::string& socket, const v1::Notice& notice, absl::Duration timeout,
                                             const std::atomic<bool>& stop) {
-  sockaddr_un address = {};
-  address.sun_family = AF_UNIX;
-  if (socket.size() >= sizeof address.sun_path) return Unreachable(socket, "the path is too long for a socket");
-  std::memcpy(address.sun_path, socket.c_str(), socket.size());
-  const UniqueFd fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  const timeval longest = absl::ToTimeval(kLookAtStop);
-  if (!fd.ok() || setsockopt(fd.get(), SOL_SOCKET, SO_RCVTIMEO, &longest, sizeof longest) < 0 ||
-      setsockopt(fd.get(), SOL_SOCKET, SO_SNDTIMEO, &longest, sizeof longest) < 0 ||
-      connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) < 0) {
-    return Unreachable(socket, std::strerror(errno));
-  }
   std::string text;
   if (!google::protobuf::util::MessageToJsonString(notice, &text).ok()) {
     return absl::InvalidArgumentError("a notification contains text that is not valid UTF-8");
   }
-  std::string answer;
-  const int error = Exchange(fd.get(), text, absl::Now() + timeout, stop, &answer);
-  if (error == EAGAIN) return Unreachable(socket, absl::StrCat("no answer within ", absl::FormatDuration(timeout)));
-  if (error != 0) return Unreachable(socket, std::strerror(error));
-  v1::NoticeAnswer parsed;
-  if (answer.empty() || !google::protobuf::util::JsonStringToMessage(answer, &parsed).ok()) {
-    return Unreachable(socket, "the program exited without responding; see journalctl -u 'jettyfleet-notify@*'");
-  }
-  return parsed;
+  return AskNotifier(socket, text, timeout, stop);
+}
+
+std::vector<std::string> AskForNotifyWarnings(const std::string& socket, absl::Duration timeout,
+                                              const std::atomic<bool>& stop) {
+  const v1::NoticeAnswer answer = AskNotifier(socket, kSettingsQuestion, timeout, stop).value_or(v1::NoticeAnswer());
+  return {answer.warnings().begin(), answer.warnings().end()};
 }
 
 }  // namespace jettyfleet

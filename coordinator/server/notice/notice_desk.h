@@ -8,6 +8,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -26,6 +27,8 @@ class NoticeDesk : public Desk {
     std::function<absl::StatusOr<v1::NoticeAnswer>(const v1::Notice& notice)> send;
     // The operation that holds the cluster; empty: none does.
     std::function<std::string(const std::string& cluster)> holder;
+    // This is AskForNotifyWarnings, and is called like `send`.
+    std::function<std::vector<std::string>()> read_warnings = [] { return std::vector<std::string>(); };
   };
   using Tested = std::function<void(const absl::StatusOr<v1::NoticeAnswer>& answer)>;
 
@@ -52,6 +55,9 @@ class NoticeDesk : public Desk {
   // Sends one at once; it is neither kept nor tried again.
   void Test(const std::string& who, Tested tested);
 
+  // These are about notify.conf. They are read at the start, and then every minute until they are gone.
+  const std::vector<std::string>& warnings() const { return warnings_; }
+
  private:
   struct Waiting {
     v1::Notice notice;
@@ -64,6 +70,7 @@ class NoticeDesk : public Desk {
   // At the clusters that come after this one, a few at a time.
   void LookFrom(const std::string& after, uint64_t look);
   void TellNews();
+  void ReadWarnings();
   // The oldest whose time has come.
   void SendNext();
   void OnAnswer(uint64_t number, const absl::StatusOr<v1::NoticeAnswer>& answer);
@@ -86,6 +93,7 @@ class NoticeDesk : public Desk {
   uint64_t last_number_ = 0;
   bool sending_ = false;
   std::string complaint_;  // the last that was logged
+  std::vector<std::string> warnings_;
 };
 
 // The coordinator's side of the socket of jettyfleet-notify.
@@ -93,6 +101,10 @@ class NoticeDesk : public Desk {
 // `socket`, or there was no answer; the message says what to look at.
 absl::StatusOr<v1::NoticeAnswer> SendNotice(const std::string& socket, const v1::Notice& notice, absl::Duration timeout,
                                             const std::atomic<bool>& stop);
+
+// Blocks like SendNotice. Returns nothing if jettyfleet-notify does not answer.
+std::vector<std::string> AskForNotifyWarnings(const std::string& socket, absl::Duration timeout,
+                                              const std::atomic<bool>& stop);
 
 }  // namespace jettyfleet
 

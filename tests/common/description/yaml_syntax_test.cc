@@ -5,6 +5,7 @@
 #include <map>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -110,6 +111,30 @@ TEST(YamlSyntaxTest, AnUnrenderedTemplateVariableIsNamed) {
   }
   EXPECT_EQ(Read("# {{ ansible_managed }}"), Read(""));
   EXPECT_THAT(Read("    ready_for_next: {path: /, data: '{{ a }}'}"), HasSubstr("data: \"{{ a }}\""));
+}
+
+TEST(YamlSyntaxTest, FreeTextWithWhatLooksLikeAVariableWorksWithAWarning) {
+  const std::string text = absl::StrCat(kSevenLines, "without_fencing: {by: ada, reason: 'in ${JETTY_BASE}'}\n",
+                                        "alerts: {prometheus: 'http://p', none_of: 'up{host=\"${HOST}\"}'}\n");
+  EXPECT_FALSE(ParseDescription(text, "f").ok());
+  std::vector<std::string> warnings;
+  const auto read = ParseDescription(text, "f", &warnings);
+  ASSERT_TRUE(read.ok()) << read.status();
+  EXPECT_EQ(read->without_fencing().reason(), "in ${JETTY_BASE}");
+  EXPECT_THAT(warnings, testing::UnorderedElementsAre(StartsWith("f:8:"), StartsWith("f:9:")));
+  EXPECT_FALSE(ParseDescription(absl::StrCat(kSevenLines, "nodes: ['${NODE}']\n"), "f", &warnings).ok());
+}
+
+TEST(YamlSyntaxTest, AnEscapedVariableIsLiteralAndIsWrittenBackEscaped) {
+  for (const auto& [written, meant] : std::map<std::string, std::string>{
+           {"a $${BASE} b $${HOME:-/}", "a ${BASE} b ${HOME:-/}"}, {"$$${A}", "$${A}"}, {"$$ $${x}", "$$ $${x}"}}) {
+    const auto read =
+        ParseDescription(absl::StrCat(kSevenLines, "without_fencing: {by: a, reason: '", written, "'}"), "f");
+    ASSERT_TRUE(read.ok()) << read.status();
+    EXPECT_EQ(read->without_fencing().reason(), meant);
+    EXPECT_THAT(EmitDescription(*read), HasSubstr(written));
+  }
+  EXPECT_THAT(Read("without_fencing: {by: a, reason: '$${A} ${B}'}"), HasSubstr("\"${B}\" is an unrendered"));
 }
 
 TEST(YamlSyntaxTest, NoMergeOrEmptyListWidensAnAccessRule) {

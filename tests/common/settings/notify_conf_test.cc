@@ -11,7 +11,7 @@ namespace {
 using testing::StartsWith;
 
 Recipient ReadSection(const std::string& text) {
-  FileDiagnostics diagnostics{"f"};
+  FileDiagnostics diagnostics{.file = "f", .is_strict = true};
   return ReadNotifyConf("[a] # first\n" + text, &diagnostics).at(0);
 }
 
@@ -40,6 +40,15 @@ TEST(NotifyConf, OnlyShippedProgramsHaveFixedKeys) {
     EXPECT_EQ(ReadSection("program=/bin/page\n" + key + "=#ops #dev").options.at(key), "#ops #dev");
   }
   EXPECT_EQ(ReadSection("program=icinga\nrecipient=https://a\nTest_Host=n\nuser=\nfrom=a@x").error, "");
+}
+
+TEST(NotifyConf, ASectionThatDeliveredInEarlierVersionsStillDoes) {
+  FileDiagnostics diagnostics{"f"};
+  const Recipient recipient =
+      ReadNotifyConf("[a]\nprogram=chat\nrecipient=http://a/ab${cd\nchannel=ops", &diagnostics).at(0);
+  EXPECT_EQ(recipient.error, "");
+  EXPECT_EQ(recipient.recipient, "http://a/ab${cd");
+  EXPECT_THAT(diagnostics.warnings, testing::UnorderedElementsAre(StartsWith("f:3: "), StartsWith("f:4: unknown key")));
 }
 
 TEST(NotifyConf, AnErrorStaysInItsSection) {

@@ -16,7 +16,7 @@ using testing::StartsWith;
 
 // Returns the values as "KEY=ITEM|ITEM", or the errors.
 std::string Read(absl::Span<const ConfKey> keys, const std::string& text) {
-  FileDiagnostics diagnostics{"f"};
+  FileDiagnostics diagnostics{.file = "f", .is_strict = true};
   std::vector<std::string> lines;
   for (const auto& [key, value] : ReadConf(text, keys, &diagnostics))
     lines.push_back(key + "=" + absl::StrJoin(value.items, "|"));
@@ -67,6 +67,32 @@ TEST(ConfReader, ErrorsNameTheLineButNoValue) {
     const std::string error = Read(CoordinatorConfKeys(), "\n" + line);
     EXPECT_THAT(error, StartsWith("f:2: ")) << line;
     EXPECT_THAT(error, testing::Not(testing::HasSubstr("secret")));
+  }
+}
+
+TEST(ConfReader, WhatWorkedInEarlierVersionsIsOnlyAWarningAtRunTime) {
+  const struct {
+    absl::Span<const ConfKey> keys;
+    const char* text;
+    const char* key;
+    const char* value;
+  } cases[] = {
+      {CoordinatorConfKeys(), "deny-list =", "deny-list", ""},
+      {CoordinatorConfKeys(), "state = /srv/${a", "state", "/srv/${a"},
+      {AgentConfKeys(), "configuration-below = None, /a", "configuration-below", "/a"},
+      {ClientConfKeys(), "coordinator = a:1\ncoordinator = b:2", "coordinator", "b:2"},
+  };
+  for (const auto& one : cases) {
+    FileDiagnostics diagnostics{"f"};
+    EXPECT_EQ(ConfText(ReadConf(one.text, one.keys, &diagnostics), one.key), one.value);
+    EXPECT_THAT(diagnostics.errors, testing::IsEmpty()) << one.text;
+    EXPECT_THAT(diagnostics.warnings, testing::ElementsAre(Read(one.keys, one.text)));
+  }
+  EXPECT_EQ(Read(CoordinatorConfKeys(), "state = /srv/$${a}"), "state=/srv/${a}");
+  for (const char* const text : {"insecure =", "access =", "state = /a\nstate = /b"}) {
+    FileDiagnostics diagnostics{"f"};
+    ReadConf(text, CoordinatorConfKeys(), &diagnostics);
+    EXPECT_THAT(diagnostics.errors, testing::SizeIs(1)) << text;
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <fstream>
 #include <string>
+#include <utility>
 
 #include "absl/strings/ascii.h"
 #include "absl/time/time.h"
@@ -57,11 +58,39 @@ TEST(ScriptAgreement, OsUpdateReportsTheSameErrors) {
                                  "# a \\\nX=1",
                                  "; a comment"}) {
     std::ofstream(path) << text;
+    FileDiagnostics diagnostics{.file = path, .is_strict = true};
+    CheckOsUpdateConf(text, &diagnostics);
+    const CommandOutput script = RunPart("deploy/tasks/os-update", "1,/^# --- apt/", "apply_assignments", path);
+    EXPECT_EQ(script.exit_code, diagnostics.errors.empty() ? 0 : 1) << text;
+    EXPECT_EQ(script.err, diagnostics.errors.empty() ? "" : diagnostics.errors.front() + "\n") << text;
+  }
+}
+
+TEST(ScriptAgreement, OsUpdateToleratesTheSameFiles) {
+  const TemporaryDirectory directory;
+  const std::string path = directory / "os-update.conf";
+  const std::pair<const char*, bool> cases[] = {
+      {"export NEEDRESTART_MODE=a", true},
+      {"LOCK_WAIT=1\n. /dev/null", true},
+      {"P=http://p\nexport http_proxy=$P", true},
+      {"A=1\nexport B A", true},
+      {"HALF_CONFIGURED=$(echo a)", true},
+      {"if true; then MANAGER=apt; fi", true},
+      {"SECURITY_ONYL=yes", false},
+      {"SECURITY_ONYL=yes\nexport NEEDRESTART_MODE=a", false},
+      {"HALF_CONFIGURED=a true", false},
+      {"A=1 # $5\nexport AB", false},
+  };
+  for (const auto& [text, is_tolerated] : cases) {
+    std::ofstream(path) << text;
     FileDiagnostics diagnostics{path};
     CheckOsUpdateConf(text, &diagnostics);
     const CommandOutput script = RunPart("deploy/tasks/os-update", "1,/^# --- apt/", "read_settings", path);
-    EXPECT_EQ(script.exit_code, diagnostics.errors.empty() ? 0 : 1) << text;
-    EXPECT_EQ(script.err, diagnostics.errors.empty() ? "" : diagnostics.errors.front() + "\n") << text;
+    EXPECT_EQ(script.exit_code, is_tolerated ? 0 : 1) << text;
+    ASSERT_EQ(diagnostics.warnings.size(), is_tolerated ? 1 : 0) << text;
+    if (is_tolerated) {
+      EXPECT_THAT(script.out, testing::StartsWith("warning: " + diagnostics.warnings.front())) << text;
+    }
   }
 }
 

@@ -167,12 +167,22 @@ TEST_F(FollowedFileTest, SomebodyWhoIsNoLongerNamedGetsNothingAfterARestartToo) 
   EXPECT_TRUE(restarted.May(Operator("alice"), {Right::kAdminister, &blue_, {}}));
 }
 
+TEST_F(FollowedFileTest, AnUnusedGroupDoesNotKeepALeaversRights) {
+  Write("groups: [{name: idle, members: [bob]}]\nrules: [{who: [alice], may: [drill]}]\n");
+  AccessFile file(path_);
+  file.Remember("groups: [{name: idle, members: [bob]}]\nrules: [{who: [alice, carol], may: [drill]}]\n");
+  EXPECT_TRUE(file.Look().problem.ok());
+  EXPECT_THAT(file.Look().warnings, testing::ElementsAre(HasSubstr("not used by any rule")));
+  EXPECT_FALSE(file.May(Operator("carol"), {Right::kDrill, &blue_, {}}));
+  EXPECT_FALSE(file.May(Operator("bob"), {Right::kLook, &blue_, {}}));
+}
+
 TEST_F(FollowedFileTest, RulesThatAnEarlierVersionAcceptedStayInForce) {
-  const std::string text = "groups: [{name: idle, members: [bob]}]\nrules: [{who: [alice], may: [drill]}]\n";
+  const std::string text = "groups: [{name: idle, members: [bob]}]\nrules: [{who: [alice, a@b], may: [drill]}]\n";
   Write(text);
   AccessFile file(path_);
   file.Remember(text);
-  EXPECT_THAT(std::string(file.Look().problem.message()), HasSubstr("not used by any rule"));
+  EXPECT_THAT(std::string(file.Look().problem.message()), HasSubstr("not a group or the name of a certificate"));
   EXPECT_TRUE(file.May(Operator("alice"), {Right::kDrill, &blue_, {}}));
   EXPECT_FALSE(file.May(Operator("bob"), {Right::kLook, &blue_, {}}));
 }

@@ -123,33 +123,57 @@ std::vector<Row> ClusterRows() {
        [](HealthyCluster& c) {
          for (auto& [name, host] : c.view.nodes) host.connected = false;
        }},
-      {"cluster.one-dc", kNo, "names node-02", [](HealthyCluster& c) {
+      {"cluster.one-dc",
+       kNo,
+       "names node-02",
+       [](HealthyCluster& c) {
          v1::ClusterFact* const fact = c.node(kTwo).report.mutable_cluster();
          fact->set_dc(kTwo);
          fact->set_dc_with_quorum(kNo);
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"cluster.one-dc", kUnknown, "no node reports a DC that has quorum", NoDc},
-      {"cluster.one-dc", kUnknown, "no current data from the agent",
-       [](HealthyCluster& c) { c.node(kTwo).fresh.cluster = absl::InfinitePast(); }, {kTwo}},
+      {"cluster.one-dc",
+       kUnknown,
+       "no current data from the agent",
+       [](HealthyCluster& c) { c.node(kTwo).fresh.cluster = absl::InfinitePast(); },
+       {kTwo}},
       {"cluster.agents", kNo, "no agent", [](HealthyCluster& c) { c.node(kTwo).connected = false; }, {kTwo}},
-      {"cluster.certificates", kNo, "1 certificate",
-       [](HealthyCluster& c) { c.node(kTwo).certificate_ends_at = kCheckedAt + absl::Hours(20 * 24); }, {kTwo}},
+      {"cluster.certificates",
+       kNo,
+       "1 certificate",
+       [](HealthyCluster& c) { c.node(kTwo).certificate_ends_at = kCheckedAt + absl::Hours(20 * 24); },
+       {kTwo}},
       {"cluster.certificates", kNo, "1 certificate",
        [](HealthyCluster& c) { c.view.certificate_ends_at = kCheckedAt - absl::Hours(1); }},
       {"cluster.certificates", kNo, "a file that was installed for it",
        [](HealthyCluster& c) { c.view.coordinator_troubles = {"deny list /x: Permission denied"}; }},
       {"cluster.certificates", kYes, "three more weeks",
        [](HealthyCluster& c) { c.node(kTwo).certificate_ends_at = kCheckedAt + absl::Hours(22 * 24); }},
-      {"cluster.nodes", kNo, "in standby", [](HealthyCluster& c) { c.dc().mutable_nodes(1)->set_standby(true); }, {kTwo}},
-      {"cluster.nodes", kYes, "online", [](HealthyCluster& c) {
+      {"cluster.agent-warnings",
+       kNo,
+       "passes every request on",
+       [](HealthyCluster& c) { c.node(kTwo).warnings = {"check port 8079 passes every request on"}; },
+       {kTwo}},
+      {"cluster.nodes",
+       kNo,
+       "in standby",
+       [](HealthyCluster& c) { c.dc().mutable_nodes(1)->set_standby(true); },
+       {kTwo}},
+      {"cluster.nodes", kYes, "online",
+       [](HealthyCluster& c) {
          c.view.description.add_nodes("node-01");
          c.view.description.add_nodes("node-03");
          c.dc().mutable_nodes(1)->set_standby(true);
        }},
-      {"cluster.nodes", kNo, "offline, unclean", [](HealthyCluster& c) {
+      {"cluster.nodes",
+       kNo,
+       "offline, unclean",
+       [](HealthyCluster& c) {
          c.dc().mutable_nodes(1)->set_online(false);
          c.dc().mutable_nodes(1)->set_unclean(true);
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"cluster.nodes", kUnknown, "no current data from the DC", NoDc},
       {"cluster.maintenance", kNo, "manages nothing", [](HealthyCluster& c) { c.dc().set_maintenance_mode(true); }},
       {"cluster.quorum-margin", kNo, "quorum is lost if one more node fails",
@@ -161,72 +185,112 @@ std::vector<Row> ClusterRows() {
          c.dc().mutable_quorum()->set_quorum(1);
          c.dc().mutable_quorum()->add_flags("2Node");
        }},
-      {"cluster.fencing", kNo, "stonith-enabled is false", [](HealthyCluster& c) { c.dc().set_stonith_enabled(false); }},
+      {"cluster.fencing", kNo, "stonith-enabled is false",
+       [](HealthyCluster& c) { c.dc().set_stonith_enabled(false); }},
       {"cluster.fencing", kNo, "no fence device", [](HealthyCluster& c) { c.cib().clear_fence_devices(); }},
-      {"cluster.fencing", kYes, "reset themselves", [](HealthyCluster& c) {
+      {"cluster.fencing", kYes, "reset themselves",
+       [](HealthyCluster& c) {
          c.cib().clear_fence_devices();
          c.cib().add_fence_devices("watchdog");
        }},
-      {"cluster.fencing", kNo, "not started", [](HealthyCluster& c) { c.dc().mutable_instances(0)->set_role("Stopped"); }},
-      {"cluster.clocks", kNo, "3.1s", [](HealthyCluster& c) {
+      {"cluster.fencing", kNo, "not started",
+       [](HealthyCluster& c) { c.dc().mutable_instances(0)->set_role("Stopped"); }},
+      {"cluster.clocks",
+       kNo,
+       "3.1s",
+       [](HealthyCluster& c) {
          c.hosts.at(kTwo).clock_least = absl::Milliseconds(3100);
          c.hosts.at(kTwo).clock_most = absl::Milliseconds(3200);
-       }, {kTwo}},
-      {"cluster.clocks", kNo, "-2.5s", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"cluster.clocks",
+       kNo,
+       "-2.5s",
+       [](HealthyCluster& c) {
          c.hosts.at(kTwo).clock_least = absl::Milliseconds(-2500);
          c.hosts.at(kTwo).clock_most = absl::Milliseconds(-2001);
-       }, {kTwo}},
-      {"cluster.clocks", kUnknown, "answered too slowly", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"cluster.clocks",
+       kUnknown,
+       "answered too slowly",
+       [](HealthyCluster& c) {
          c.hosts.at(kTwo).clock_least = absl::Seconds(-3);
          c.hosts.at(kTwo).clock_most = absl::Seconds(3);
-       }, {kTwo}},
-      {"cluster.time-service", kNo, "not synchronised",
-       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->set_clock_synchronized(kNo); }, {kTwo}},
+       },
+       {kTwo}},
+      {"cluster.time-service",
+       kNo,
+       "not synchronised",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->set_clock_synchronized(kNo); },
+       {kTwo}},
       {"cluster.time-service", kUnknown, "gone", NotInspected, {kTwo}},
-      {"cluster.ring", kNo, "does not reach node id 3",
-       [](HealthyCluster& c) { c.inspection(kTwo).mutable_ring()->mutable_links(0)->add_disconnected("3"); }, {kTwo}},
-      {"cluster.ring", kUnknown, "no such program",
-       [](HealthyCluster& c) { c.inspection(kTwo).mutable_ring()->set_error("no such program"); }, {kTwo}},
-      {"cluster.failures", kNo, "monitor", [](HealthyCluster& c) {
+      {"cluster.ring",
+       kNo,
+       "does not reach node id 3",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_ring()->mutable_links(0)->add_disconnected("3"); },
+       {kTwo}},
+      {"cluster.ring",
+       kUnknown,
+       "no such program",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_ring()->set_error("no such program"); },
+       {kTwo}},
+      {"cluster.failures",
+       kNo,
+       "monitor",
+       [](HealthyCluster& c) {
          v1::FailureFact* const failure = c.dc().add_failures();
          failure->set_node(kTwo);
          failure->set_operation("monitor");
-       }, {kTwo}},
-      {"cluster.failures", kNo, "fail count 1", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"cluster.failures",
+       kNo,
+       "fail count 1",
+       [](HealthyCluster& c) {
          v1::FailCountFact* const count = c.inspection("node-01").add_fail_counts();
          count->set_node(kTwo);
          count->set_count("1");
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"cluster.failures", kUnknown, "fail counts: gone",
        [](HealthyCluster& c) { c.hosts.at("node-01").inspection = absl::UnavailableError("gone"); }},
       {"cluster.leftovers", kNo, "cli-ban", [](HealthyCluster& c) { c.cib().add_locations()->set_id("cli-ban-x"); }},
-      {"cluster.leftovers", kNo, "expired at", [](HealthyCluster& c) {
+      {"cluster.leftovers", kNo, "expired at",
+       [](HealthyCluster& c) {
          v1::CibEntryFact* const entry = c.cib().add_ours();
          entry->set_id("jettyfleet-x");
          *entry->mutable_ends_at() = ToProto(kCheckedAt - absl::Seconds(1));
        }},
-      {"cluster.leftovers", kYes, "", [](HealthyCluster& c) {
-         *c.cib().add_ours()->mutable_ends_at() = ToProto(kCheckedAt + absl::Seconds(1));
-       }},
+      {"cluster.leftovers", kYes, "",
+       [](HealthyCluster& c) { *c.cib().add_ours()->mutable_ends_at() = ToProto(kCheckedAt + absl::Seconds(1)); }},
       {"cluster.daemons-at-boot", kYes, "",
        [](HealthyCluster& c) {
          c.inspection(kTwo).mutable_host()->mutable_enabled(0)->set_unit_file_state("disabled");
        }},
-      {"cluster.daemons-at-boot", kNo, "corosync.service is masked",
-       [](HealthyCluster& c) {
-         c.inspection(kTwo).mutable_host()->mutable_enabled(0)->set_unit_file_state("masked");
-       }, {kTwo}},
-      {"cluster.daemons-at-boot", kNo, "pacemaker.service is disabled",
+      {"cluster.daemons-at-boot",
+       kNo,
+       "corosync.service is masked",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->mutable_enabled(0)->set_unit_file_state("masked"); },
+       {kTwo}},
+      {"cluster.daemons-at-boot",
+       kNo,
+       "pacemaker.service is disabled",
        [](HealthyCluster& c) {
          c.inspection(kTwo).mutable_host()->mutable_enabled(1)->set_unit_file_state("disabled");
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"cluster.versions", kNo, "not finished", [](HealthyCluster& c) { c.dc().set_mixed_versions(true); }},
-      {"cluster.self-updates", kNo, "without cluster coordination",
-       [](HealthyCluster& c) {
-         c.inspection(kTwo).mutable_host()->add_updates_by_itself("apt-daily-upgrade.timer");
-       }, {kTwo}},
-      {"cluster.self-updates", kUnknown, "",
-       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->clear_enabled(); }, {kTwo}},
+      {"cluster.self-updates",
+       kNo,
+       "without cluster coordination",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->add_updates_by_itself("apt-daily-upgrade.timer"); },
+       {kTwo}},
+      {"cluster.self-updates",
+       kUnknown,
+       "",
+       [](HealthyCluster& c) { c.inspection(kTwo).mutable_host()->clear_enabled(); },
+       {kTwo}},
   };
 }
 

@@ -39,6 +39,14 @@ def half_configured_for_months(site: Site) -> None:
 
 
 @trait(only_for=["updates"])
+def task_settings_for_a_shell(site: Site) -> None:
+    """os-update.conf was written for version 0.2, which let a shell read it."""
+    settings = "/etc/jettyfleet/os-update.conf"
+    site.of_packages.append(f"printf 'export NEEDRESTART_MODE=a\\n. /etc/os-release\\n' >{settings}")
+    site.jetty.gone.append(f"rm -f {settings}")
+
+
+@trait(only_for=["updates"])
 def phased_updates(site: Site) -> None:
     """Ubuntu gives an update to some machines first, by their machine-id (discourse.ubuntu.com)."""
     site.phased_updates = True
