@@ -23,7 +23,7 @@ def run(lab, arguments):
             return down(lab)
         lab.require(getattr(arguments, "host", None))
         if verb == "install":
-            product.install(lab, arguments.bin)
+            product.install(lab, arguments.bin, arguments.packages)
         elif verb in ("partition", "heal"):
             network.set_port(lab, arguments.host, "down" if verb == "partition" else "up")
         elif verb == "crash":

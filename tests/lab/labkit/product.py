@@ -48,7 +48,7 @@ LOAD_BALANCER = """\
 """
 
 
-def install(lab, folder=None):
+def install(lab, folder=None, other_packages=None):
     """From the packages; or, with a folder of programs and units, as version 0.1 was installed: copied."""
     if folder and lab.settings.machines:
         raise LabError("--bin: a lab with a machine takes packages only")
@@ -57,7 +57,7 @@ def install(lab, folder=None):
         for host in lab.hosts:
             _copy(lab, host, layout.pathlib.Path(folder))
     else:
-        packages = _packages(lab)
+        packages = sorted(layout.pathlib.Path(other_packages).glob("*.deb")) if other_packages else _packages(lab)
         say(f"jettyfleet: packages on {len(lab.hosts)} hosts")
         with concurrent.futures.ThreadPoolExecutor(2) as pool:
             list(pool.map(lambda host: _unpack(lab, host, packages), lab.hosts))

@@ -64,6 +64,7 @@ GUARDS = {
     "standby": "deploy/standby coordinator/server/standby coordinator/backup coordinator/journal docs/standby.md",
     "two_clusters": "coordinator/wave coordinator/server/wave coordinator/schedule coordinator/fleet",
     "two_machines": "deploy/standby agent/votes docs/standby.md",
+    "upgrades": f"{PACKAGES} proto agent/check_port common/settings common/upgrade.cc tests/lab/labkit/releases.py",
     "watchdog": "coordinator/core deploy/jettyfleet-coordinator.service",
 }
 

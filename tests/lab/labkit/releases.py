@@ -1,0 +1,45 @@
+"""Builds the packages of earlier releases from the repository's history, once, and keeps them in the lab's cache."""
+from __future__ import annotations
+
+import fcntl
+import pathlib
+import tempfile
+
+from . import layout
+from .progress import say
+from .shell import LabError, run
+
+# The upgrade tests start from each of these commits. A new release is added here.
+RELEASES = ("97b3716e", "896db05b")
+BUILD_SECONDS = 3 * 3600
+
+
+def packages_of(commit: str) -> pathlib.Path:
+    """Returns the folder with the commit's Debian packages."""
+    folder = layout.CACHE / f"release-{commit}"
+    layout.CACHE.mkdir(parents=True, exist_ok=True)
+    with open(f"{folder}.lock", "w", encoding="utf-8") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not folder.exists():
+            with tempfile.TemporaryDirectory(dir=layout.CACHE) as built:
+                _build(commit, pathlib.Path(built) / "packages")
+                (pathlib.Path(built) / "packages").rename(folder)
+    return folder
+
+
+def _build(commit: str, out: pathlib.Path) -> None:
+    say(f"building the packages of {commit}; this is done once")
+    # The tests run as root, in a checkout that may belong to another user.
+    git = ("git", "-c", "safe.directory=*")
+    if run(*git, "-C", str(layout.REPOSITORY), "cat-file", "-e", commit, check=False).returncode != 0:
+        raise LabError(f"this clone lacks the release {commit}; run 'git fetch --unshallow'")
+    with tempfile.TemporaryDirectory() as work:
+        clone = f"{work}/jettyfleet"
+        run(*git, "clone", "--quiet", "--no-checkout", str(layout.REPOSITORY), clone)
+        run(*git, "-C", clone, "checkout", "--quiet", commit)
+        in_clone = (str(layout.REPOSITORY / "scripts/in-debian12"), "env", f"--chdir={clone}")
+        try:
+            run(*in_clone, "scripts/package", "--out", f"{work}/packages", timeout=BUILD_SECONDS)
+        finally:
+            run(*in_clone, "bazel", "clean", "--expunge", check=False)
+        run("mv", f"{work}/packages", str(out))
