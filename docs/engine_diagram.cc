@@ -27,16 +27,26 @@ std::string StateName(v1::NodeStep state) {
   return std::string(absl::StripPrefix(v1::NodeStep_Name(state), "NODE_STEP_"));
 }
 
+// Returns the procedures, followed by one more for each list of repair steps.
+std::vector<Procedure> ProceduresAndRepairs() {
+  std::vector<Procedure> all = AllProcedures();
+  for (const Procedure& procedure : AllProcedures()) {
+    if (!procedure.per_broken_node.empty())
+      all.push_back({.name = procedure.name, .per_node = procedure.per_broken_node});
+  }
+  return all;
+}
+
 std::map<v1::NodeStep, StateSummary> SummarizeStates() {
   std::map<v1::NodeStep, StateSummary> summaries;
-  for (const Procedure& procedure : AllProcedures()) {
-    const std::vector<v1::NodeStep> states = StatesOf(procedure);
+  for (const Procedure& procedure : ProceduresAndRepairs()) {
+    const std::vector<v1::NodeStep> states = StatesOf(procedure.per_node);
     for (std::size_t i = 0; i < states.size(); ++i) {
       StateSummary& summary = summaries[states[i]];
-      summary.is_optional = summary.is_optional || IsStateSkippable(procedure, states[i]);
+      summary.is_optional = summary.is_optional || IsStateSkippable(procedure.per_node, states[i]);
       summary.procedures_by_next_state[i + 1 < states.size() ? states[i + 1] : v1::NODE_STEP_DONE].push_back(
           procedure.name);
-      for (const Step* const step : StepsInState(procedure, states[i])) {
+      for (const Step* const step : StepsInState(procedure.per_node, states[i])) {
         if (!absl::c_linear_search(summary.steps, step->name)) summary.steps.push_back(step->name);
       }
     }
@@ -91,6 +101,9 @@ std::string TabulateProcedures() {
     absl::StrAppend(&text, "| ", procedure.name, " | ", JoinStepNames(procedure.preparation), " | ",
                     JoinStepNames(procedure.per_node), " | ", JoinStepNames(procedure.after_each_node), " | ",
                     JoinStepNames(procedure.completion), " | ", JoinStepNames(procedure.after_stop), " |\n");
+    if (procedure.per_broken_node.empty()) continue;
+    absl::StrAppend(&text, "| ", procedure.name, ", on a broken node | | ", JoinStepNames(procedure.per_broken_node),
+                    " | | | |\n");
   }
   return text;
 }

@@ -26,6 +26,8 @@ class [[nodiscard]] StepResult {
     kMove,
     // The step ends the work on its node early, and supplies the node's report.
     kEndNode,
+    // The step has found that the node's leases ended while the coordinator was away, so its steps have to start over.
+    kLeaseLost,
     // The step has failed, which stops the whole operation.
     kFailed,
   };
@@ -39,6 +41,7 @@ class [[nodiscard]] StepResult {
   static StepResult Failed(v1::StopRequested::Cause cause, std::string reason);
   static StepResult Move(std::vector<v1::StepEntered> moves);
   static StepResult EndNode(v1::NodeReport report);
+  static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
 
   State state() const { return state_; }
   bool done() const { return state_ == State::kDone; }

@@ -55,15 +55,14 @@ void CleanUpStoppedOperation(const Procedure& procedure, StepRunner* runner, Ste
   if (!runner->decision_is_over()) KeepLockToTheEnd(context);
 }
 
-void RunChecksAndCurrentSteps(StepContext* context) {
-  StepRunner runner(context);
+void RunChecksAndCurrentSteps(const Procedure& procedure, StepContext* context) {
+  StepRunner runner(procedure, context);
   if (!runner.Run(kCollectAnswersStep)) return;
   const bool is_stopped = context->op.stop.has_value();
   if (!is_stopped && (!runner.EnforceStopConditions() || !runner.Run(kApplyPauseRequestStep))) return;
   if (!runner.Run(kRecordUnitFailuresStep) || (!is_stopped && !runner.Run(kRecordAlertsStep))) return;
   ControlTrafficProbe(context);
   PollClientErrors(context);
-  const Procedure& procedure = ProcedureOf(KindOf(context->op.spec));
   if (is_stopped) {
     CleanUpStoppedOperation(procedure, &runner, context);
   } else {
@@ -75,9 +74,14 @@ void RunChecksAndCurrentSteps(StepContext* context) {
 }  // namespace
 
 Decision Decide(const Operation& operation, const ClusterView& view, const OperationInput& input, absl::Time now) {
+  return DecideWithProcedure(ProcedureOf(KindOf(operation.spec)), operation, view, input, now);
+}
+
+Decision DecideWithProcedure(const Procedure& procedure, const Operation& operation, const ClusterView& view,
+                             const OperationInput& input, absl::Time now) {
   if (operation.id.empty() || operation.end.has_value()) return {};
   StepContext context(operation, view, input, now);
-  RunChecksAndCurrentSteps(&context);
+  RunChecksAndCurrentSteps(procedure, &context);
   Decision decision = context.Take();
   for (std::string& broken : BrokenInvariants(operation, decision)) {
     decision.broken_invariants.push_back(std::move(broken));

@@ -15,6 +15,13 @@ namespace jettyfleet {
 // and apply them, and then call Decide again at once. The decision is empty for an operation that has ended.
 Decision Decide(const Operation& operation, const ClusterView& view, const OperationInput& input, absl::Time now);
 
+struct Procedure;
+
+// Does the same as Decide, but follows `procedure` instead of the operation's row in the table. Tests add steps this
+// way.
+Decision DecideWithProcedure(const Procedure& procedure, const Operation& operation, const ClusterView& view,
+                             const OperationInput& input, absl::Time now);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_DECIDE_H_

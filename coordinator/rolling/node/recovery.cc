@@ -10,11 +10,8 @@
 #include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/fault/node_loss.h"
 #include "coordinator/rolling/node/other_applications.h"
-#include "coordinator/rolling/node/rotation.h"
-#include "coordinator/rolling/node/smoke_run.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/scenario.h"
-#include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
@@ -126,39 +123,6 @@ StepResult RecordTargetApplicationMilestones(const NodeRun& run, absl::Time sinc
   return result;
 }
 
-StepResult TestAndReturnOtherApplication(const NodeRun& run, const Application& other, StepContext* context) {
-  if (!ServesAgain(run, other)) return StepResult::Waiting("another application to serve");
-  if (SeenOf(run, other).instance_went_to.empty()) RETURN_UNLESS_DONE(RunSmokeTest(run, other, context));
-  RETURN_UNLESS_DONE(ReturnToRotation(run, other, context));
-  return context->RecordResourceMilestone(other.resource->name(), run.node, v1::NODE_STEP_LB_READY);
-}
-
-// Returns the servers of the applications other than the operation's target to rotation, each as soon as it serves on
-// the node again and has passed its smoke test.
-StepResult ReturnOtherApplicationsToRotation(const NodeRun& run, StepContext* context) {
-  StepResult all = StepResult::Done();
-  for (const Application& other : ApplicationsOn(context->op, context->view, run)) {
-    if (other.is_own || SeenOf(run, other).HasReached(v1::NODE_STEP_LB_READY)) continue;
-    all.Merge(TestAndReturnOtherApplication(run, other, context));
-  }
-  return all;
-}
-
-// Returns the servers of the operation's target application to rotation once its instance has passed the health check
-// and the smoke test. It does not wait for an idle cluster, because the load balancer checks the node itself before it
-// sends clients.
-StepResult ReturnTargetApplicationToRotation(const NodeRun& run, StepContext* context) {
-  const bool serves = run.step == v1::NODE_STEP_LB_READY || run.HasReached(v1::NODE_STEP_HTTP_READY);
-  if (!serves || run.HasReached(v1::NODE_STEP_LB_READY)) return StepResult::Waiting("the instance to serve");
-  const std::vector<Application> applications = ApplicationsOf(context->op, context->view);
-  if (applications.empty()) return StepResult::Waiting("the resource to appear in the description");
-  const bool is_tested =
-      !ExpectsInstanceBack(run, *context) ||
-      IsClearedBySmokeTest(context->op, context->view.description, run.node, context->op.spec.resource());
-  if (!is_tested) return StepResult::Waiting("the smoke test");
-  return ReturnToRotation(run, applications.front(), context);
-}
-
 }  // namespace
 
 bool ExpectsInstanceBack(const NodeRun& run, const StepContext& context) {
@@ -215,12 +179,9 @@ StepResult RecordRecoveryMilestones(const NodeRun& run, StepContext* context) {
   return result;
 }
 
-StepResult AdvanceRecovery(const NodeRun& run, StepContext* context) {
+StepResult TrackRecovery(const NodeRun& run, StepContext* context) {
   PollRecovery(run, context);
-  RETURN_UNLESS_DONE(RecordRecoveryMilestones(run, context));
-  StepResult result = ReturnOtherApplicationsToRotation(run, context);
-  if (!result.ends_decision()) result.Merge(ReturnTargetApplicationToRotation(run, context));
-  return result;
+  return RecordRecoveryMilestones(run, context);
 }
 
 }  // namespace jettyfleet

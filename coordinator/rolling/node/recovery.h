@@ -27,10 +27,8 @@ void PollRecovery(const NodeRun& run, StepContext* context);
 // no new ones.
 StepResult RecordRecoveryMilestones(const NodeRun& run, StepContext* context);
 
-// Polls the node's recovery, records its milestones, and returns each application's servers to rotation as soon as it
-// serves. Returns Done when all are back in rotation, but only until the caller records the milestone LB_READY; after
-// that it returns Waiting.
-StepResult AdvanceRecovery(const NodeRun& run, StepContext* context);
+// Calls PollRecovery and RecordRecoveryMilestones. It only observes, and never waits.
+StepResult TrackRecovery(const NodeRun& run, StepContext* context);
 
 }  // namespace jettyfleet
 

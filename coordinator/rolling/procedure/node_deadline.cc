@@ -22,6 +22,8 @@ bool IsLeaseStillNeeded(const Lease& lease, const NodeRun& run, const StepContex
   if (lease.node != run.node || lease.never_in_force || lease.acts.back()->of_past_visit) return false;
   // Once the instance may start again, the eviction is over and only the leases at the load balancers are needed.
   if (!lease.at_balancer() && run.step > v1::NODE_STEP_LEAVE) return false;
+  // A server's lease keeps clients away until the step `undrain` ends it.
+  if (run.step == v1::NODE_STEP_LB_READY && !lease.undos.empty()) return false;
   // A slow-stop drill's freeze of the unit is meant to expire, because the unit can finish stopping only then.
   if (lease.on_node() && TraitsOf(context.op.spec).slows_stop) return false;
   return !RanOutUnwatched(context.op, lease, context.view);
@@ -29,7 +31,7 @@ bool IsLeaseStillNeeded(const Lease& lease, const NodeRun& run, const StepContex
 
 LeaseExpiry FirstLeaseExpiry(const NodeRun& run, const StepContext& context) {
   LeaseExpiry first;
-  if (run.step > v1::NODE_STEP_HTTP_READY) return first;
+  if (run.step > v1::NODE_STEP_LB_READY) return first;
   for (const Lease& lease : LeasesOf(context.op)) {
     const absl::Time at = lease.earliest_end - kLeaseEndMargin;
     if (at < first.at && IsLeaseStillNeeded(lease, run, context)) first = {at, lease.id};

@@ -25,11 +25,4 @@ OperationKind KindOf(const v1::DrillSpec& spec) {
   return spec.scenario() == v1::SCENARIO_STANDBY ? OperationKind::kStandbyDrill : OperationKind::kEvictDrill;
 }
 
-OperationKind KindOf(const v1::DrillSpec& spec, const NodeVisit& run) {
-  const OperationKind kind = KindOf(spec);
-  if (run.health == v1::NODE_HEALTH_UNSPECIFIED) return kind;
-  if (kind == OperationKind::kRestart) return OperationKind::kRepairByRestart;
-  return kind == OperationKind::kDeploy ? OperationKind::kRepairByDeploy : kind;
-}
-
 }  // namespace jettyfleet

@@ -26,17 +26,9 @@ enum class OperationKind {
   kPatch,
   // `node out` hands a node to an operator, and the operation ends with the node still out.
   kManualMaintenance,
-  // The two repair kinds are not whole operations. Within a restart or a deployment, they apply to a node that was not
-  // serving properly when its turn came.
-  kRepairByRestart,
-  kRepairByDeploy,
 };
 
 OperationKind KindOf(const v1::DrillSpec& spec);
-
-// Returns the kind whose per-node steps apply to the node of `run`: a repair kind for a broken node in a restart or
-// deployment, and otherwise the operation's own kind.
-OperationKind KindOf(const v1::DrillSpec& spec, const NodeVisit& run);
 
 }  // namespace jettyfleet
 

@@ -42,18 +42,19 @@
 #include "coordinator/rolling/steps/ready_for_next.h"
 #include "coordinator/rolling/steps/repair_first.h"
 #include "coordinator/rolling/steps/restage_trees.h"
+#include "coordinator/rolling/steps/run_smoke_checks.h"
 #include "coordinator/rolling/steps/run_task.h"
 #include "coordinator/rolling/steps/skip_unreachable.h"
 #include "coordinator/rolling/steps/slow_stop.h"
-#include "coordinator/rolling/steps/smoke_test.h"
 #include "coordinator/rolling/steps/stage_release.h"
 #include "coordinator/rolling/steps/standby.h"
 #include "coordinator/rolling/steps/stop_probe.h"
 #include "coordinator/rolling/steps/switch_held_back.h"
 #include "coordinator/rolling/steps/switch_release.h"
-#include "coordinator/rolling/steps/try_smoke_test.h"
+#include "coordinator/rolling/steps/try_smoke_checks.h"
 #include "coordinator/rolling/steps/undo_leases.h"
 #include "coordinator/rolling/steps/undrain.h"
+#include "coordinator/rolling/steps/undrain_stopped_node.h"
 #include "coordinator/rolling/steps/withdraw_release.h"
 
 namespace jettyfleet {
@@ -65,7 +66,8 @@ namespace {
 //
 // Every drain, eviction, standby and lasting fault is a lease: it expires by itself, so a node returns even if the
 // coordinator dies. `drain`, `disable_servers`, `move_addresses`, `evict`, `standby`, `slow_stop` and `inject_fault`
-// take leases. `end_disruption` ends the eviction, standby or fault, and `undrain` ends the rest.
+// take leases. `end_disruption` ends the eviction, standby or fault, and `undrain` ends the rest. No step before
+// `undrain` returns a server, so a check that is placed there holds clients back.
 //
 // `ready_for_next` holds the next node back until the application on the returned node says that it has caught up.
 // `stop_probe` stops jettyfleet's own test requests, not the traffic of real clients.
@@ -216,7 +218,7 @@ Procedure Restart() {
   return {
       .kind = OperationKind::kRestart,
       .name = "restart",
-      .preparation = {&kPlanNodesStep, &kTrySmokeTestStep},
+      .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep},
       .per_node = {
           &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
           &kBaselineStep,
@@ -226,9 +228,23 @@ Procedure Restart() {
           &kAwaitStopStep, &kAwaitPeersStep,
           &kEndDisruptionStep,
           &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kPrepareNextStep, &kUndrainStep,
+          &kRunSmokeChecksStep, &kPrepareNextStep, &kUndrainStep,
           &kAwaitIdleStep,
           &kAuditStep,
+          &kReadyForNextStep,
+      },
+      .per_broken_node = {
+          &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
+          &kBaselineForRepairStep, &kAwaitPeersBeforeRepairStep,
+          &kMoveAddressesStep, &kDrainStep,
+          &kDisableServersStep,
+          &kEvictStep,
+          &kAwaitStopStep, &kClearFailuresStep,
+          &kEndDisruptionStep,
+          &kAwaitRecoveryStep,
+          &kRunSmokeChecksStep, &kUndrainStep,
+          &kAwaitIdleAfterRepairStep,
+          &kAuditAfterRepairStep,
           &kReadyForNextStep,
       },
       .after_each_node = {&kBakeStep},
@@ -241,7 +257,7 @@ Procedure Deployment() {
   return {
       .kind = OperationKind::kDeploy,
       .name = "deployment",
-      .preparation = {&kPlanNodesStep, &kTrySmokeTestStep, &kStageReleaseStep, &kAllowReleaseStep},
+      .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep, &kStageReleaseStep, &kAllowReleaseStep},
       .per_node = {
           &kSkipUnreachableStep, &kRepairFirstStep, &kRestageTreesStep, &kPrecheckStep,
           &kBaselineStep,
@@ -251,9 +267,23 @@ Procedure Deployment() {
           &kAwaitStopStep, &kExtendLbLeasesStep, &kAwaitPeersStep, &kSwitchReleaseStep, &kMarkReleaseStep,
           &kEndDisruptionStep,
           &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kPrepareNextStep, &kUndrainStep,
+          &kRunSmokeChecksStep, &kPrepareNextStep, &kUndrainStep,
           &kAwaitIdleStep,
           &kAuditStep,
+          &kReadyForNextStep,
+      },
+      .per_broken_node = {
+          &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
+          &kBaselineForRepairStep, &kAwaitPeersBeforeRepairStep,
+          &kMoveAddressesStep, &kDrainStep,
+          &kDisableServersStep,
+          &kEvictStep,
+          &kAwaitStopStep, &kExtendLbLeasesStep, &kSwitchReleaseStep, &kMarkReleaseStep, &kClearFailuresStep,
+          &kEndDisruptionStep,
+          &kAwaitRecoveryStep,
+          &kRunSmokeChecksStep, &kUndrainStep,
+          &kAwaitIdleAfterRepairStep,
+          &kAuditAfterRepairStep,
           &kReadyForNextStep,
       },
       .after_each_node = {&kBakeStep},
@@ -279,7 +309,7 @@ Procedure Rollback() {
           &kAwaitStopStep, &kExtendLbLeasesStep, &kSwitchReleaseStep, &kMarkReleaseStep, &kClearFailuresStep,
           &kEndDisruptionStep,
           &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kUndrainStep,
+          &kRunSmokeChecksStep, &kUndrainStep,
           &kAwaitIdleAfterRepairStep,
           &kAuditAfterRepairStep,
           &kReadyForNextStep,
@@ -316,7 +346,7 @@ Procedure PatchNight() {
   return {
       .kind = OperationKind::kPatch,
       .name = "patch night",
-      .preparation = {&kPlanNodesStep, &kTrySmokeTestStep, &kPlanTasksStep},
+      .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep, &kPlanTasksStep},
       .per_node = {
           &kCheckTaskStep, &kPrecheckStep,
           &kBaselineStep,
@@ -326,7 +356,7 @@ Procedure PatchNight() {
           &kAwaitStopStep, &kAwaitPeersStep, &kRunTaskStep,
           &kEndDisruptionStep,
           &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kUndrainStep,
+          &kRunSmokeChecksStep, &kUndrainStep,
           &kAwaitIdleStep, &kAwaitRejoinStep,
           &kAuditStep,
           &kReadyForNextStep,
@@ -351,54 +381,10 @@ Procedure ManualMaintenance() {
           &kDisableServersStep,
           &kStandbyStep,
           &kAwaitStopStep, &kAwaitPeersStep, &kHandOverStep,
-          &kLeaveWithOperatorStep,
+          &kUndrainStoppedNodeStep, &kLeaveWithOperatorStep,
       },
       .completion = {&kStopProbeStep, &kUndoLeasesStep},
       .after_stop = {&kStopProbeStep, &kUndoLeasesStep},
-  };
-}
-
-// These steps replace those of a restart for a node that does not serve properly.
-Procedure RepairByRestart() {
-  return {
-      .kind = OperationKind::kRepairByRestart,
-      .name = "repair during a restart",
-      .per_node = {
-          &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
-          &kBaselineForRepairStep, &kAwaitPeersBeforeRepairStep,
-          &kMoveAddressesStep, &kDrainStep,
-          &kDisableServersStep,
-          &kEvictStep,
-          &kAwaitStopStep, &kClearFailuresStep,
-          &kEndDisruptionStep,
-          &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kUndrainStep,
-          &kAwaitIdleAfterRepairStep,
-          &kAuditAfterRepairStep,
-          &kReadyForNextStep,
-      },
-  };
-}
-
-// These steps replace those of a deployment for a node that does not serve properly.
-Procedure RepairByDeployment() {
-  return {
-      .kind = OperationKind::kRepairByDeploy,
-      .name = "repair during a deployment",
-      .per_node = {
-          &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
-          &kBaselineForRepairStep, &kAwaitPeersBeforeRepairStep,
-          &kMoveAddressesStep, &kDrainStep,
-          &kDisableServersStep,
-          &kEvictStep,
-          &kAwaitStopStep, &kExtendLbLeasesStep, &kSwitchReleaseStep, &kMarkReleaseStep, &kClearFailuresStep,
-          &kEndDisruptionStep,
-          &kAwaitRecoveryStep,
-          &kSmokeTestStep, &kUndrainStep,
-          &kAwaitIdleAfterRepairStep,
-          &kAuditAfterRepairStep,
-          &kReadyForNextStep,
-      },
   };
 }
 
@@ -408,9 +394,8 @@ Procedure RepairByDeployment() {
 
 const std::vector<Procedure>& AllProcedures() {
   static const auto* const procedures = new std::vector<Procedure>{
-      EvictDrill(),    StandbyDrill(),      SlowStopDrill(),   CrashDrill(),         FaultDrill(),
-      NodeLossDrill(), Restart(),           Deployment(),      Rollback(),           CatchUp(),
-      PatchNight(),    ManualMaintenance(), RepairByRestart(), RepairByDeployment(),
+      EvictDrill(), StandbyDrill(), SlowStopDrill(), CrashDrill(), FaultDrill(), NodeLossDrill(),
+      Restart(),    Deployment(),   Rollback(),      CatchUp(),    PatchNight(), ManualMaintenance(),
   };
   return *procedures;
 }

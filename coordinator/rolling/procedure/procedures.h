@@ -10,6 +10,8 @@
 
 namespace jettyfleet {
 
+using NodeSteps = std::vector<const Step*>;
+
 struct Procedure {
   OperationKind kind;
   absl::string_view name;
@@ -17,7 +19,9 @@ struct Procedure {
   // decisions, and hold up all nodes whenever one is not done.
   std::vector<const OperationStep*> preparation;
   // Each node goes through these steps.
-  std::vector<const Step*> per_node;
+  NodeSteps per_node;
+  // These steps replace `per_node` for a node that the step `repair_first` has found not to serve properly.
+  NodeSteps per_broken_node;
   // These steps have to be done after a node or group has finished, before the next begins. They are also called while
   // nodes are out, and have to return Done then.
   std::vector<const OperationStep*> after_each_node;

@@ -50,6 +50,8 @@ struct Step {
   // Nodes that are taken out together normally wait for each other at the end of a state. If the state's last step sets
   // this flag, each node goes on as soon as it is done.
   bool advances_alone = false;
+  // Only a step with this flag may return a server to rotation. The runner reports any other that does as a bug.
+  bool returns_servers = false;
 };
 
 // Describes a step that is carried out for the operation as a whole. It has to enforce its own time limits.

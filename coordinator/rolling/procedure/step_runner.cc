@@ -8,6 +8,7 @@
 #include "common/proto_time.h"
 #include "coordinator/hold/lock.h"
 #include "coordinator/rolling/abort/cleanup.h"
+#include "coordinator/rolling/abort/recover_lost_lease.h"
 #include "coordinator/rolling/abort/stop_conditions.h"
 #include "coordinator/rolling/gate/absence.h"
 #include "coordinator/rolling/node/unverified_release.h"
@@ -16,14 +17,14 @@
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/procedure/transitions.h"
 #include "coordinator/rolling/report.h"
-#include "coordinator/rolling/steps/recover_lost_lease.h"
 #include "coordinator/rolling/traffic_window.h"
 
 namespace jettyfleet {
 namespace {
 
-const Procedure& ProcedureOfNodeRun(const Operation& operation, const NodeRun& run) {
-  return ProcedureOf(KindOf(operation.spec, run));
+bool ReturnsAnyServer(const Decision& decision) {
+  return absl::c_any_of(decision.actions,
+                        [](const SendAction& send) { return send.undo && send.action.has_set_lb_server(); });
 }
 
 const NodeRun* FindActiveNodeRun(const Operation& operation, const std::string& node) {
@@ -34,10 +35,10 @@ const NodeRun* FindActiveNodeRun(const Operation& operation, const std::string& 
 }
 
 // Returns the first later state that the node does not skip, or DONE at the end of its procedure.
-v1::NodeStep NextState(const Procedure& procedure, const NodeRun& run, const StepContext& context) {
-  for (const v1::NodeStep state : StatesOf(procedure)) {
+v1::NodeStep NextState(const NodeSteps& steps, const NodeRun& run, const StepContext& context) {
+  for (const v1::NodeStep state : StatesOf(steps)) {
     if (state <= run.step) continue;
-    const bool is_skipped = absl::c_any_of(StepsInState(procedure, state), [&](const Step* step) {
+    const bool is_skipped = absl::c_any_of(StepsInState(steps, state), [&](const Step* step) {
       return step->skips_state != nullptr && step->skips_state(run, state, context);
     });
     if (!is_skipped) return state;
@@ -155,6 +156,9 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
     case StepResult::State::kEndNode:
       RecordNodeReport(result.report());
       break;
+    case StepResult::State::kLeaseLost:
+      StopForBug(absl::StrCat("'", step_name, "' reports a lost lease, but is not a step of a node"));
+      break;
     case StepResult::State::kFailed:
       decision.trace.push_back({node, step_name, "stops the operation:", std::string(result.text())});
       RecordOperationStop(result.cause(), result.text());
@@ -163,8 +167,13 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
   return false;
 }
 
+const NodeSteps& StepRunner::StepsFor(const NodeRun& run) const {
+  const bool is_broken = run.health != v1::NODE_HEALTH_UNSPECIFIED && !procedure_.per_broken_node.empty();
+  return is_broken ? procedure_.per_broken_node : procedure_.per_node;
+}
+
 absl::Span<const Step* const> StepRunner::CurrentSteps(const NodeRun& run) const {
-  const absl::Span<const Step* const> steps = StepsInState(ProcedureOfNodeRun(context_->op, run), run.step);
+  const absl::Span<const Step* const> steps = StepsInState(StepsFor(run), run.step);
   for (std::size_t i = steps.size(); i-- > 0;) {
     const auto is_past = steps[i]->is_past_point_of_no_return;
     if (is_past != nullptr && is_past(run, *context_)) return steps.subspan(i);
@@ -184,13 +193,18 @@ bool StepRunner::RunCurrentSteps(const NodeRun& run, std::string* remark) {
   const absl::Span<const Step* const> steps = CurrentSteps(run);
   if (steps.empty()) {
     StopForBug(absl::StrCat("node ", run.node, " is in ", v1::NodeStep_Name(run.step),
-                            ", which is not a step of the procedure '", ProcedureOfNodeRun(context_->op, run).name,
-                            "'"));
+                            ", which is not a step of the procedure '", procedure_.name, "'"));
     return false;
   }
   PollStopConditions(run, context_);
   for (const Step* const step : steps) {
     const StepResult result = step->run(run, context_);
+    if (!step->returns_servers && ReturnsAnyServer(context_->decision_)) {
+      context_->decision_.broken_invariants.push_back(absl::StrCat("'", step->name, "' returns a server to rotation"));
+    }
+    if (result.state() == StepResult::State::kLeaseLost) {
+      return ApplyStepResult(run.node, "recover lost lease", RecoverFromLostLease(run, context_));
+    }
     if (!ApplyStepResult(run.node, step->name, result)) return false;
     if (!result.text().empty()) *remark = std::string(result.text());
   }
@@ -209,14 +223,14 @@ bool StepRunner::RecoverFromLostLeases(const std::vector<const NodeRun*>& runs) 
 }
 
 void StepRunner::EnterNextState(const NodeRun& run, const std::string& remark) {
-  const Procedure& procedure = ProcedureOfNodeRun(context_->op, run);
-  const v1::NodeStep next = NextState(procedure, run, *context_);
+  const NodeSteps& steps = StepsFor(run);
+  const v1::NodeStep next = NextState(steps, run, *context_);
   if (next == v1::NODE_STEP_DONE) return BuildReportAndFinishNode(run);
   RecordTransition(MakeStateTransition(run.node, next, remark));
-  for (const Step* const step : StepsInState(procedure, run.step)) {
+  for (const Step* const step : StepsInState(steps, run.step)) {
     if (step->on_exit != nullptr) step->on_exit(run, context_);
   }
-  for (const Step* const step : StepsInState(procedure, next)) {
+  for (const Step* const step : StepsInState(steps, next)) {
     if (step->on_enter != nullptr) step->on_enter(run, context_);
   }
 }
@@ -225,13 +239,12 @@ void StepRunner::RecordTransition(const v1::StepEntered& move) {
   const Operation& operation = context_->op;
   const NodeRun* const run = FindActiveNodeRun(operation, move.node());
   const v1::NodeStep from = run == nullptr ? v1::NODE_STEP_WAITING : run->step;
-  const Procedure& procedure =
-      run == nullptr ? ProcedureOf(KindOf(operation.spec)) : ProcedureOfNodeRun(operation, *run);
-  if (!IsAllowedTransition(procedure, from, move.step(), operation.is_stopped())) {
+  const NodeSteps& steps = run == nullptr ? procedure_.per_node : StepsFor(*run);
+  if (!IsAllowedTransition(steps, from, move.step(), operation.is_stopped())) {
     return StopForBug(absl::StrCat("node ", move.node(), " may not go from ", v1::NodeStep_Name(from), " to ",
-                                   v1::NodeStep_Name(move.step()), " in the procedure '", procedure.name, "'"));
+                                   v1::NodeStep_Name(move.step()), " in the procedure '", procedure_.name, "'"));
   }
-  context_->decision_.trace.push_back({move.node(), procedure.name, "enters", v1::NodeStep_Name(move.step())});
+  context_->decision_.trace.push_back({move.node(), procedure_.name, "enters", v1::NodeStep_Name(move.step())});
   *context_->Record(move.remark()).mutable_step_entered() = move;
 }
 

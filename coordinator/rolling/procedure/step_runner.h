@@ -9,6 +9,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "coordinator/hold/step_result.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/procedure/step.h"
 #include "proto/journal.pb.h"
 
@@ -16,7 +17,7 @@ namespace jettyfleet {
 
 class StepRunner {
  public:
-  explicit StepRunner(StepContext* context) : context_(context) {}
+  StepRunner(const Procedure& procedure, StepContext* context) : procedure_(procedure), context_(context) {}
 
   // Returns true once a journal record has been added. It has to be stored and applied before anything more is decided.
   bool decision_is_over() const;
@@ -50,6 +51,7 @@ class StepRunner {
   // Returns true if the result is Done.
   bool ApplyStepResult(const std::string& node, absl::string_view step_name, const StepResult& result);
 
+  const NodeSteps& StepsFor(const NodeRun& run) const;
   // Returns the steps of the node's current state, without those before a step that is past its point of no return.
   absl::Span<const Step* const> CurrentSteps(const NodeRun& run) const;
   const StepDeadline* CurrentDeadline(const NodeRun& run) const;
@@ -68,6 +70,7 @@ class StepRunner {
   // Reports `problem` as a broken invariant, and stops the operation unless it is stopped already.
   void StopForBug(const std::string& problem);
 
+  const Procedure& procedure_;
   StepContext* const context_;
 };
 

@@ -19,22 +19,21 @@ constexpr SideTransition kSideTransitions[] = {
 
 v1::NodeStep LastStateOf(const Step& step) { return std::max(step.state, step.last_state); }
 
-bool IsNextStateInProcedure(const Procedure& procedure, v1::NodeStep from, v1::NodeStep to) {
-  const std::vector<v1::NodeStep> states = StatesOf(procedure);
+bool IsNextStateInProcedure(const NodeSteps& steps, v1::NodeStep from, v1::NodeStep to) {
+  const std::vector<v1::NodeStep> states = StatesOf(steps);
   const auto source = absl::c_find(states, from);
   const auto target = absl::c_find(states, to);
   if (source >= target || target == states.end()) return false;
-  return std::all_of(source + 1, target,
-                     [&procedure](v1::NodeStep state) { return IsStateSkippable(procedure, state); });
+  return std::all_of(source + 1, target, [&steps](v1::NodeStep state) { return IsStateSkippable(steps, state); });
 }
 
 }  // namespace
 
 absl::Span<const SideTransition> SideTransitions() { return kSideTransitions; }
 
-std::vector<v1::NodeStep> StatesOf(const Procedure& procedure) {
+std::vector<v1::NodeStep> StatesOf(const NodeSteps& steps) {
   std::vector<v1::NodeStep> states;
-  for (const Step* const step : procedure.per_node) {
+  for (const Step* const step : steps) {
     for (int state = step->state; state <= LastStateOf(*step); ++state) {
       if (states.empty() || states.back() != state) states.push_back(static_cast<v1::NodeStep>(state));
     }
@@ -42,23 +41,22 @@ std::vector<v1::NodeStep> StatesOf(const Procedure& procedure) {
   return states;
 }
 
-absl::Span<const Step* const> StepsInState(const Procedure& procedure, v1::NodeStep state) {
+absl::Span<const Step* const> StepsInState(const NodeSteps& steps, v1::NodeStep state) {
   const auto runs_in_state = [state](const Step* step) { return step->state <= state && state <= LastStateOf(*step); };
-  const std::vector<const Step*>& steps = procedure.per_node;
   const auto first = absl::c_find_if(steps, runs_in_state);
   const auto end = std::find_if_not(first, steps.end(), runs_in_state);
   return absl::MakeConstSpan(steps).subspan(first - steps.begin(), end - first);
 }
 
-bool IsStateSkippable(const Procedure& procedure, v1::NodeStep state) {
-  return absl::c_any_of(StepsInState(procedure, state), [](const Step* step) { return step->skips_state != nullptr; });
+bool IsStateSkippable(const NodeSteps& steps, v1::NodeStep state) {
+  return absl::c_any_of(StepsInState(steps, state), [](const Step* step) { return step->skips_state != nullptr; });
 }
 
-bool IsAllowedTransition(const Procedure& procedure, v1::NodeStep from, v1::NodeStep to, bool is_stopped) {
+bool IsAllowedTransition(const NodeSteps& steps, v1::NodeStep from, v1::NodeStep to, bool is_stopped) {
   const bool is_listed = absl::c_any_of(kSideTransitions, [&](const SideTransition& side) {
     return side.after_stop == is_stopped && side.target == to && side.first_source <= from && from <= side.last_source;
   });
-  return is_listed || (!is_stopped && IsNextStateInProcedure(procedure, from, to));
+  return is_listed || (!is_stopped && IsNextStateInProcedure(steps, from, to));
 }
 
 }  // namespace jettyfleet

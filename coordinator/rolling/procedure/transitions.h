@@ -27,17 +27,17 @@ struct SideTransition {
 
 absl::Span<const SideTransition> SideTransitions();
 
-// Returns the states of a procedure in their order.
-std::vector<v1::NodeStep> StatesOf(const Procedure& procedure);
+// Returns the states that `steps` lead a node through, in their order.
+std::vector<v1::NodeStep> StatesOf(const NodeSteps& steps);
 
-// Returns the steps that run in `state`, in their order. There are none if the procedure lacks that state.
-absl::Span<const Step* const> StepsInState(const Procedure& procedure, v1::NodeStep state);
+// Returns the steps that run in `state`, in their order. The list may be empty.
+absl::Span<const Step* const> StepsInState(const NodeSteps& steps, v1::NodeStep state);
 
 // Returns true if a node may pass over `state` without entering it.
-bool IsStateSkippable(const Procedure& procedure, v1::NodeStep state);
+bool IsStateSkippable(const NodeSteps& steps, v1::NodeStep state);
 
 // Returns true if a node may go from the state `from` to `to`. A node whose turn has not come is in WAITING.
-bool IsAllowedTransition(const Procedure& procedure, v1::NodeStep from, v1::NodeStep to, bool is_stopped);
+bool IsAllowedTransition(const NodeSteps& steps, v1::NodeStep from, v1::NodeStep to, bool is_stopped);
 
 }  // namespace jettyfleet
 

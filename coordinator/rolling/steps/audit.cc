@@ -8,7 +8,7 @@ namespace jettyfleet {
 namespace {
 
 StepResult AuditAfterNodeReturns(const NodeRun& run, StepContext* context) {
-  if (StepResult tracked = AdvanceRecovery(run, context); tracked.ends_decision()) return tracked;
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
   // The next node's gate uses the audit's reports, and needs the health checks as well.
   PollGateFacts(context->op.Since(run, v1::NODE_STEP_AUDIT), context);
   return AuditNode(run, OnFinding::kStopOperation, context);

@@ -8,7 +8,7 @@ namespace jettyfleet {
 namespace {
 
 StepResult AuditAfterRepair(const NodeRun& run, StepContext* context) {
-  if (StepResult tracked = AdvanceRecovery(run, context); tracked.ends_decision()) return tracked;
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
   if (IsBroken(context->op, context->view)) return StepResult::Done();
   return AuditNode(run, OnFinding::kOnlyRecord, context);
 }

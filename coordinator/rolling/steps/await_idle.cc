@@ -25,7 +25,7 @@ bool IsServingCountRestored(const NodeRun& run, const StepContext& context) {
 }
 
 StepResult AwaitIdleAndServingCount(const NodeRun& run, StepContext* context) {
-  if (StepResult tracked = AdvanceRecovery(run, context); tracked.ends_decision()) return tracked;
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
   if (!IsClusterIdleAgain(run, *context)) return StepResult::Waiting("the cluster to be idle");
   return StepResult::DoneIf(IsServingCountRestored(run, *context), "the number of serving instances to recover");
 }

@@ -9,7 +9,7 @@ namespace jettyfleet {
 namespace {
 
 StepResult AwaitIdleAfterRepair(const NodeRun& run, StepContext* context) {
-  if (StepResult tracked = AdvanceRecovery(run, context); tracked.ends_decision()) return tracked;
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
   return StepResult::DoneIf(IsBroken(context->op, context->view) || IsClusterIdleAgain(run, *context),
                             "the cluster to be idle");
 }

@@ -6,14 +6,16 @@
 namespace jettyfleet {
 namespace {
 
-// Returns true if the node has reached `milestone`, or never will: without a returning instance, there is no unit, port
-// or health check to wait for.
+// Returns true if the node has reached `milestone`, or does not have to wait for it.
 bool IsMilestoneReachedOrNotExpected(const NodeRun& run, v1::NodeStep milestone, const StepContext& context) {
-  return run.HasReached(milestone) || (milestone != v1::NODE_STEP_CLUSTER_START && !ExpectsInstanceBack(run, context));
+  if (run.HasReached(milestone)) return true;
+  // Pacemaker may notice a start two seconds after the instance answers. The step `await_idle` waits for that.
+  if (milestone == v1::NODE_STEP_CLUSTER_START) return run.HasReached(v1::NODE_STEP_HTTP_READY);
+  return !ExpectsInstanceBack(run, context);
 }
 
 StepResult AwaitRecovery(const NodeRun& run, StepContext* context) {
-  if (StepResult tracked = AdvanceRecovery(run, context); tracked.ends_decision()) return tracked;
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
   return StepResult::DoneIf(IsMilestoneReachedOrNotExpected(run, run.step, *context), "the instance to come back");
 }
 

@@ -1,14 +1,11 @@
 #include "coordinator/rolling/steps/leave_with_operator.h"
 
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/node/deadlines.h"
-#include "coordinator/rolling/node/rotation.h"
 
 namespace jettyfleet {
 namespace {
 
 StepResult EndLeasesOfHandedOverNode(const NodeRun& run, StepContext* context) {
-  RETURN_UNLESS_DONE(ReturnAllApplicationsToRotation(run, context));
   RETURN_UNLESS_DONE(PursueCibUndo(run.node, context));
   return PursueAddressUndo(run.node, context);
 }
@@ -19,7 +16,6 @@ const Step kLeaveWithOperatorStep = {
     .name = "leave with operator",
     .state = v1::NODE_STEP_RESTORE,
     .run = EndLeasesOfHandedOverNode,
-    .deadline = &kRecoveryDeadline,
 };
 
 }  // namespace jettyfleet

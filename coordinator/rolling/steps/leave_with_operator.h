@@ -1,6 +1,5 @@
-// Ends `node out` by removing the standby and the server leases of the node, whose cluster services are stopped. Its
-// servers are left ready but down, so clients return as soon as it passes the load balancer's checks, even without
-// jettyfleet.
+// Ends `node out` by removing the node's standby and its bans of virtual IPs. They are no longer needed, because its
+// cluster services are stopped.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_LEAVE_WITH_OPERATOR_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_LEAVE_WITH_OPERATOR_H_
 

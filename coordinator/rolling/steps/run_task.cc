@@ -15,7 +15,6 @@
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/rollout/node_task.h"
-#include "coordinator/rolling/steps/recover_lost_lease.h"
 #include "coordinator/rolling/steps/standby.h"
 
 namespace jettyfleet {
@@ -47,7 +46,7 @@ StepResult StartTask(const NodeRun& run, StepContext* context) {
   if (goal != Goal::kIssue) return StepResult::Waiting("the node to report the status of its task");
   // The task is not sent if the node's standby or drain expired while the coordinator was away, because it may serve
   // again.
-  if (HasLostHold(context->op, run, context->view)) return RecoverFromLostLease(run, context);
+  if (HasLostHold(context->op, run, context->view)) return StepResult::LeaseLost();
   return context->Send(run.node, run.node, purpose, TaskAction(run, *context), kCibActionTimeout);
 }
 

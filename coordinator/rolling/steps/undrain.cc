@@ -1,17 +1,34 @@
 #include "coordinator/rolling/steps/undrain.h"
 
 #include "coordinator/hold/leases.h"
+#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
+#include "coordinator/rolling/node/rotation.h"
 #include "coordinator/rolling/traffic_window.h"
 
 namespace jettyfleet {
 namespace {
 
+StepResult UndrainOtherApplication(const NodeRun& run, const Application& other, StepContext* context) {
+  if (SeenOf(run, other).HasReached(v1::NODE_STEP_LB_READY)) return StepResult::Done();
+  if (!ServesAgain(run, other)) return StepResult::Waiting("another application to serve");
+  RETURN_UNLESS_DONE(ReturnToRotation(run, other, context));
+  return context->RecordResourceMilestone(other.resource->name(), run.node, v1::NODE_STEP_LB_READY);
+}
+
+// This does not wait for an idle cluster, because the load balancer checks the node itself before it sends clients.
 StepResult Undrain(const NodeRun& run, StepContext* context) {
-  StepResult in_rotation = AdvanceRecovery(run, context);
-  if (run.HasReached(v1::NODE_STEP_LB_READY) && !in_rotation.ends_decision()) return StepResult::Done();
-  RETURN_UNLESS_DONE(in_rotation);
+  RETURN_UNLESS_DONE(TrackRecovery(run, context));
+  if (run.HasReached(v1::NODE_STEP_LB_READY)) return StepResult::Done();
+  StepResult all = StepResult::Done();
+  for (const Application& other : ApplicationsOn(context->op, context->view, run)) {
+    if (!other.is_own) all.Merge(UndrainOtherApplication(run, other, context));
+  }
+  if (all.ends_decision()) return all;
+  if (context->resource == nullptr) return StepResult::Waiting("the resource to appear in the description");
+  all.Merge(ReturnToRotation(run, ApplicationsOf(context->op, context->view).front(), context));
+  RETURN_UNLESS_DONE(all);
   RETURN_UNLESS_DONE(PursueAddressUndo(run.node, context));
   return context->RecordMilestone(run.node, v1::NODE_STEP_LB_READY);
 }
@@ -31,6 +48,7 @@ const Step kUndrainStep = {
     .deadline = &kRecoveryDeadline,
     .on_exit = CountProbeRequestsAsNextBaseline,
     .advances_alone = true,
+    .returns_servers = true,
 };
 
 }  // namespace jettyfleet

@@ -24,26 +24,35 @@ v1::DrillSpec SpecOfScenario(v1::Scenario scenario) {
   return spec;
 }
 
+std::vector<NodeSteps> StepListsOf(const Procedure& procedure) {
+  if (procedure.per_broken_node.empty()) return {procedure.per_node};
+  return {procedure.per_node, procedure.per_broken_node};
+}
+
 TEST(Procedures, EveryKindHasOneRowWhoseStatesAscend) {
   std::set<OperationKind> kinds;
   for (const Procedure& procedure : AllProcedures()) {
     SCOPED_TRACE(procedure.name);
     EXPECT_TRUE(kinds.insert(procedure.kind).second);
-    const std::vector<v1::NodeStep> states = StatesOf(procedure);
-    EXPECT_EQ(states.front(), v1::NODE_STEP_GATE);
-    EXPECT_EQ(std::adjacent_find(states.begin(), states.end(), std::greater_equal<>()), states.end());
+    for (const NodeSteps& steps : StepListsOf(procedure)) {
+      const std::vector<v1::NodeStep> states = StatesOf(steps);
+      EXPECT_EQ(states.front(), v1::NODE_STEP_GATE);
+      EXPECT_EQ(std::adjacent_find(states.begin(), states.end(), std::greater_equal<>()), states.end());
+    }
   }
-  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(OperationKind::kRepairByDeploy) + 1);
+  EXPECT_EQ(kinds.size(), static_cast<std::size_t>(OperationKind::kManualMaintenance) + 1);
 }
 
 // The gate, the baseline, the audit and the wait for the next node enforce their limits themselves.
 TEST(Procedures, EveryStateInWhichANodeIsOutHasADeadline) {
   for (const Procedure& procedure : AllProcedures()) {
-    for (const v1::NodeStep state : StatesOf(procedure)) {
-      if (state < v1::NODE_STEP_DRAIN || state > v1::NODE_STEP_CLUSTER_IDLE) continue;
-      EXPECT_TRUE(
-          absl::c_any_of(StepsInState(procedure, state), [](const Step* step) { return step->deadline != nullptr; }))
-          << procedure.name << " in " << v1::NodeStep_Name(state);
+    for (const NodeSteps& steps : StepListsOf(procedure)) {
+      for (const v1::NodeStep state : StatesOf(steps)) {
+        if (state < v1::NODE_STEP_DRAIN || state > v1::NODE_STEP_CLUSTER_IDLE) continue;
+        EXPECT_TRUE(
+            absl::c_any_of(StepsInState(steps, state), [](const Step* step) { return step->deadline != nullptr; }))
+            << procedure.name << " in " << v1::NodeStep_Name(state);
+      }
     }
   }
 }
@@ -55,29 +64,25 @@ TEST(Procedures, ADrillDrainsItsNodeUnlessTheFaultComesWithoutWarning) {
     const v1::DrillSpec spec = SpecOfScenario(static_cast<v1::Scenario>(value));
     if (!TraitsOf(spec).known) continue;
     ++scenarios;
-    EXPECT_EQ(StepsInState(ProcedureOf(KindOf(spec)), v1::NODE_STEP_DRAIN).empty(), TraitsOf(spec).without_warning)
+    EXPECT_EQ(StepsInState(ProcedureOf(KindOf(spec)).per_node, v1::NODE_STEP_DRAIN).empty(),
+              TraitsOf(spec).without_warning)
         << value;
   }
   EXPECT_GT(scenarios, 10);
 }
 
-TEST(Procedures, OnlyANodeThatDidNotServeIsRepaired) {
-  v1::DrillSpec spec = SpecOfScenario(v1::SCENARIO_ROLLOUT);
-  spec.mutable_rollout()->set_name("app");
-  NodeVisit run;
-  EXPECT_EQ(KindOf(spec, run), OperationKind::kDeploy);
-  run.health = v1::NODE_HEALTH_SICK;
-  EXPECT_EQ(KindOf(spec, run), OperationKind::kRepairByDeploy);
-  spec.mutable_rollout()->set_restart_only(true);
-  EXPECT_EQ(KindOf(spec, run), OperationKind::kRepairByRestart);
-  EXPECT_EQ(KindOf(spec), OperationKind::kRestart);
+TEST(Procedures, ARestartAndADeploymentHaveStepsForBrokenNodes) {
+  for (const Procedure& procedure : AllProcedures()) {
+    const bool repairs = procedure.kind == OperationKind::kRestart || procedure.kind == OperationKind::kDeploy;
+    EXPECT_EQ(procedure.per_broken_node.empty(), !repairs) << procedure.name;
+  }
 }
 
 std::vector<v1::NodeStep> AllowedTargets(OperationKind kind, v1::NodeStep from, bool is_stopped) {
   std::vector<v1::NodeStep> targets;
   for (int to = v1::NODE_STEP_WAITING; to <= v1::NODE_STEP_NEXT; ++to) {
     const auto target = static_cast<v1::NodeStep>(to);
-    if (IsAllowedTransition(ProcedureOf(kind), from, target, is_stopped)) targets.push_back(target);
+    if (IsAllowedTransition(ProcedureOf(kind).per_node, from, target, is_stopped)) targets.push_back(target);
   }
   return targets;
 }

@@ -22,7 +22,7 @@ Decision RunOneStep(v1::NodeStep state, StepResult (*run)(StepContext*)) {
   const Operation operation = OperationFrom(Visiting(state), Noon());
   const Situation situation{HealthyView(Noon() + kNow), {}};
   StepContext context(operation, situation, situation, Noon() + kNow);
-  StepRunner(&context).Run(OperationStep{"test", run});
+  StepRunner(ProcedureOf(OperationKind::kEvictDrill), &context).Run(OperationStep{"test", run});
   return context.Take();
 }
 

@@ -1,4 +1,4 @@
-#include "coordinator/rolling/steps/recover_lost_lease.h"
+#include "coordinator/rolling/abort/recover_lost_lease.h"
 
 #include <algorithm>
 #include <string>

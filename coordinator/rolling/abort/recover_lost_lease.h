@@ -1,7 +1,7 @@
 // Handles a node whose eviction or drain expired, or nearly did, while the coordinator was away. That can happen in any
 // procedure, so the StepRunner calls this code in place of the node's current step.
-#ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_RECOVER_LOST_LEASE_H_
-#define JETTYFLEET_COORDINATOR_ROLLING_STEPS_RECOVER_LOST_LEASE_H_
+#ifndef JETTYFLEET_COORDINATOR_ROLLING_ABORT_RECOVER_LOST_LEASE_H_
+#define JETTYFLEET_COORDINATOR_ROLLING_ABORT_RECOVER_LOST_LEASE_H_
 
 #include "coordinator/rolling/procedure/step.h"
 
@@ -15,4 +15,4 @@ extern const StepDeadline kLostLeaseDeadline;
 
 }  // namespace jettyfleet
 
-#endif  // JETTYFLEET_COORDINATOR_ROLLING_STEPS_RECOVER_LOST_LEASE_H_
+#endif  // JETTYFLEET_COORDINATOR_ROLLING_ABORT_RECOVER_LOST_LEASE_H_

@@ -1,4 +1,4 @@
-#include "coordinator/rolling/steps/try_smoke_test.h"
+#include "coordinator/rolling/steps/try_smoke_checks.h"
 
 #include <algorithm>
 #include <optional>
@@ -131,8 +131,8 @@ StepResult TrySmokeTests(StepContext* context) {
 
 }  // namespace
 
-const OperationStep kTrySmokeTestStep = {
-    .name = "try smoke test",
+const OperationStep kTrySmokeChecksStep = {
+    .name = "try smoke checks",
     .run = TrySmokeTests,
 };
 
