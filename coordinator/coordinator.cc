@@ -35,7 +35,7 @@
 #include "coordinator/notice/notices.h"
 #include "coordinator/probe/alert_query.h"
 #include "coordinator/probe/http_traffic_probe.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/rpc/listener.h"
 #include "coordinator/rpc/port_monitor.h"

@@ -66,6 +66,12 @@ class Registry {
     Cluster(cluster).start_times = std::move(times);
   }
 
+  // These four change the member of the same name in the cluster's view. They do nothing if the cluster is unknown.
+  void SetUrlLogins(const std::string& cluster, std::map<std::string, std::string> logins);
+  void SetPassedDrills(const std::string& cluster, std::vector<v1::DrillPass> passes);
+  void SetNewReleases(const std::string& cluster, std::map<std::string, ClusterView::NewRelease> releases);
+  void AddEarlierTarget(const std::string& cluster, const std::string& target);
+
   // The clock that everything is compared by goes back by so much.
   void MoveBack(absl::Duration by);
 
@@ -86,7 +92,7 @@ class Registry {
   std::vector<std::string> ClustersOf(const HostKey& key) const;
 
   // nullptr: there is no such cluster. Valid until the next call that changes the registry.
-  ClusterView* Find(const std::string& cluster);
+  const ClusterView* Find(const std::string& cluster) const;
   const std::map<std::string, ClusterView>& clusters() const { return clusters_; }
 
   // The one cluster that `name` means: itself, or, where it is empty, the only one there is. NotFound, InvalidArgument:
@@ -116,6 +122,7 @@ class Registry {
   void SetHolds(const std::string& cluster, Holds holds);
 
  private:
+  ClusterView* FindMutable(const std::string& cluster);
   HostView& Host(const HostKey& key);
   ClusterView& Cluster(const std::string& name);
   // Drops facts that the agent sent before it had the current description.

@@ -9,7 +9,7 @@
 #include "common/clock.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/probe/traffic_probe.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {

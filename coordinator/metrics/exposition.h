@@ -9,7 +9,7 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "proto/standby.pb.h"
 
 namespace jettyfleet {

@@ -11,8 +11,8 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
-#include "coordinator/rolling/rollout/node_task.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/verify/judge.h"
 #include "coordinator/verify/planned.h"
 
@@ -343,7 +343,7 @@ std::vector<v1::Notice> VisitNotices::News(const Operation& operation, const Clu
       continue;
     }
     const bool is_still_out = OutlastsOperation(operation, view, node->first);
-    if (!is_still_out || !IsByHand(operation.spec)) {
+    if (!is_still_out || !operation.policy.leaves_node_out) {
       news.push_back(Make(operation, node->first, "visit-ended",
                           is_still_out ? "still out of service for its task, longer than planned" : "back"));
     }

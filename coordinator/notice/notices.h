@@ -10,8 +10,8 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "proto/notice.pb.h"
 #include "proto/schedule.pb.h"
 #include "proto/wave.pb.h"

@@ -5,8 +5,8 @@
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/continuation.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -61,7 +61,7 @@ bool HasEndedAfter(const Operation& rollout, const v1::Deployment& deployment) {
 
 void RecordDeployment(const Operation& operation, v1::ClusterHolds* record) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();
-  if (!ChangesArchive(operation.spec) || operation.spec.who() == kAutomaticRepairAuthor) return;
+  if (!operation.policy.changes_release() || operation.spec.who() == kAutomaticRepairAuthor) return;
   if (!rollout.rolls_back().empty()) return RecordRollback(operation, record);
   v1::Deployment* deployment = FindDeployment(operation.id, record);
   if (deployment == nullptr) deployment = FindDeployment(EarlierPartId(operation.id), record);
@@ -78,7 +78,7 @@ void RecordDeployment(const Operation& operation, v1::ClusterHolds* record) {
 }
 
 absl::Status CheckMayResume(const Operation& rollout, const std::vector<v1::Deployment>& deployments) {
-  if (!ChangesArchive(rollout.spec)) return absl::OkStatus();
+  if (!rollout.policy.changes_release()) return absl::OkStatus();
   for (auto deployment = deployments.rbegin(); deployment != deployments.rend(); ++deployment) {
     const bool was_rolled_back = deployment->operation_id() == rollout.id && deployment->has_rollback() &&
                                  deployment->rollback().state() != v1::OPERATION_STATE_REFUSED;

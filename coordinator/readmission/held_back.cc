@@ -58,7 +58,7 @@ void ForgetCatchUpsThatHelped(const HostView& dc, const v1::ResourceDescription&
 
 // Returns true if a catch-up is being begun for the node.
 bool BeginCatchUpWhenDue(const HeldBackNode& node, HoldContext* context) {
-  const std::string purpose = absl::StrCat(CatchUpPrefix(node.node), node.resource, "/", node.sha256);
+  const std::string purpose = absl::StrCat(CatchUpPrefix(node.node), node.resource, "/", node.parts.front().sha256);
   const std::optional<v1::ActionResult> result = context->TakeAnswer(purpose);
   if (result.has_value() && result->outcome() != v1::ActionResult::OUTCOME_DONE) {
     context->Report(node.node, absl::StrCat("the node's release was not brought up to date: ", result->message()));

@@ -5,6 +5,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/release_parts.h"
 #include "coordinator/rolling/rollout/releases.h"
 
 namespace jettyfleet {
@@ -29,13 +30,13 @@ v1::NodeInstallation* InstallationOf(const std::string& node, HoldState* state) 
 }
 
 // Returns the parts of the resource's release that have a rule, with the node's marks. Archives come first.
-std::vector<HeldBackNode::Also> RuledParts(const ClusterView& view, const v1::ResourceDescription& resource,
+std::vector<HeldBackNode::Part> RuledParts(const ClusterView& view, const v1::ResourceDescription& resource,
                                            const std::string& node) {
   std::vector<std::string> targets(resource.identity().archives().begin(), resource.identity().archives().end());
   const std::map<std::string, std::string> configurations(resource.configuration().begin(),
                                                           resource.configuration().end());
   for (const auto& [name, target] : configurations) targets.push_back(target);
-  std::vector<HeldBackNode::Also> parts;
+  std::vector<HeldBackNode::Part> parts;
   for (const std::string& target : targets) {
     const v1::ReleaseRuleFact* const rule =
         FindReleaseRule(*DcView(view), MarkOf(view.description, resource.name(), target));
@@ -55,7 +56,7 @@ bool MayRemoveMarks(const std::string& node, const std::string& resource, HoldCo
   return context->IsDue(last.ended_at + (last.attempts.failures == 0 ? kGatePoll : kRemovalRetry));
 }
 
-void RemoveMarks(const std::string& node, const std::string& resource, const std::vector<HeldBackNode::Also>& parts,
+void RemoveMarks(const std::string& node, const std::string& resource, const std::vector<HeldBackNode::Part>& parts,
                  absl::string_view why, HoldContext* context) {
   const HostView& dc = *DcView(context->view);
   HoldAction removal{.kind = HoldAction::Kind::kUndo,
@@ -64,13 +65,14 @@ void RemoveMarks(const std::string& node, const std::string& resource, const std
                      .subject = absl::StrCat(node, "-", resource),
                      .why = absl::StrCat(node, " ", why)};
   removal.action.set_operation_id(kMarksId);
-  v1::MarkReleases* const first = removal.action.mutable_mark_releases();
-  for (const HeldBackNode::Also& part : parts) {
-    v1::MarkReleases* const marks = &part == &parts.front() ? first : first->add_also();
+  std::vector<v1::MarkReleases> all_marks;
+  for (const HeldBackNode::Part& part : parts) {
+    v1::MarkReleases* const marks = &all_marks.emplace_back();
     marks->set_mark(MarkOf(context->view.description, resource, part.target));
     marks->set_clone(FindReleaseRule(dc, marks->mark())->resource());
     marks->add_nodes()->set_node(node);
   }
+  SetParts(all_marks, removal.action.mutable_mark_releases());
   context->Report(node, absl::StrCat(removal.why, ", so ", resource,
                                      " will not start on that node until the installed release is verified"));
   context->Send(std::move(removal), kCibActionTimeout);
@@ -118,8 +120,8 @@ void TakeVerification(const v1::ActionResult& result, const std::string& node, c
 
 // Returns true once the node's marks for the resource are gone or verified.
 bool SettleMarks(const HostView& host, const v1::ResourceDescription& resource, HoldContext* context) {
-  std::vector<HeldBackNode::Also> parts = RuledParts(context->view, resource, host.host);
-  std::erase_if(parts, [](const HeldBackNode::Also& part) { return part.sha256.empty(); });
+  std::vector<HeldBackNode::Part> parts = RuledParts(context->view, resource, host.host);
+  std::erase_if(parts, [](const HeldBackNode::Part& part) { return part.sha256.empty(); });
   if (parts.empty()) return true;
   const std::string purpose =
       absl::StrCat(kVerificationPrefix, host.host, "/", resource.name(), "/", host.installation_id);
@@ -135,9 +137,7 @@ bool SettleMarks(const HostView& host, const v1::ResourceDescription& resource, 
       RemoveMarks(host.host, resource.name(), parts, "was reinstalled", context);
     }
   } else if (context->holder.empty() && context->IsDue(last.ended_at + kVerificationRetry)) {
-    HeldBackNode release{
-        .node = host.host, .resource = resource.name(), .target = parts.front().target, .sha256 = parts.front().sha256};
-    release.also.assign(parts.begin() + 1, parts.end());
+    HeldBackNode release{.node = host.host, .resource = resource.name(), .parts = parts};
     context->Begin({.kind = ReleaseWork::Kind::kVerifyOrReplace, .purpose = purpose, .node = std::move(release)});
   }
   return false;
@@ -174,7 +174,7 @@ void RemoveMarksOfAbsentNode(const v1::ClusterNodeFact& member, HoldContext* con
       ConnectedNode(view, node) == nullptr && context->HasHeldFor(absl::StrCat("gone/", node), kLongerThanAReboot);
   if (member.unclean() || (!is_long_gone && !IsWithAPerson(view, node))) return;
   for (const v1::ResourceDescription& resource : view.description.resources()) {
-    const std::vector<HeldBackNode::Also> parts = RuledParts(view, resource, node);
+    const std::vector<HeldBackNode::Part> parts = RuledParts(view, resource, node);
     if (parts.empty() || parts.front().sha256.empty()) continue;
     // While two releases are in service, the mark says which of them the node is meant to have.
     const std::string mark = MarkOf(view.description, resource.name(), parts.front().target);
@@ -212,9 +212,10 @@ void VerifyReleasesAgain(HoldState* state) { ForgetFinishedRequests(kVerificatio
 bool HasMissedNothing(const HeldBackNode& node, const ClusterView& view, const HoldState& state) {
   const HostView* const host = ConnectedNode(view, node.node);
   const auto* const installation = FindBy(state.record.installations(), &v1::NodeInstallation::node, node.node);
-  if (host == nullptr || installation == nullptr || !node.has.empty() || !node.also.empty()) return false;
+  if (host == nullptr || installation == nullptr || !node.has.empty() || node.parts.size() > 1) return false;
   const v1::RemovedMark* const mark = FindBy(installation->removed_marks(), &v1::RemovedMark::resource, node.resource);
-  return mark != nullptr && mark->installation_id() == host->installation_id && mark->sha256() == node.sha256;
+  return mark != nullptr && mark->installation_id() == host->installation_id &&
+         mark->sha256() == node.parts.front().sha256;
 }
 
 }  // namespace jettyfleet

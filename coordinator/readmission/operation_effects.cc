@@ -4,10 +4,10 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/readmission/deployments.h"
 #include "coordinator/readmission/installations.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/kept_out.h"
-#include "coordinator/rolling/rollout/node_task.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
@@ -103,7 +103,7 @@ void HoldNodeOfStoppedOperation(const Operation& operation, const NodeVisit& run
 
 // Returns true if the operation has put files on the node that the hold's failure says nothing about.
 bool HasReplacedRelease(const Operation& operation, const v1::NodeHold& hold) {
-  if (!ChangesArchive(operation.spec) || operation.spec.resource() != hold.resource()) return false;
+  if (!operation.policy.changes_release() || operation.spec.resource() != hold.resource()) return false;
   const bool catches_up = operation.spec.rollout().catches_up();
   if (hold.cause() == v1::QUARANTINE_CAUSE_WRONG_RELEASE && catches_up && operation.end.has_value()) {
     return operation.end->state() == v1::OPERATION_STATE_PASSED;
@@ -122,7 +122,7 @@ void ForgetFailure(const Operation& operation, const ClusterView& view, v1::Node
   hold->clear_output();
   hold->clear_release();
   hold->clear_version();
-  if (KindHasSmokeTest(operation.spec)) SetRelease(operation, view, hold);
+  if (operation.policy.tests_nodes()) SetRelease(operation, view, hold);
 }
 
 // Returns true if the operation has watched the node with clients, and has gone on.
@@ -148,7 +148,7 @@ bool HasPassedFailedCheck(const Operation& operation, const NodeVisit& run, cons
   const bool was_switched = application.is_own && IsInPlace(operation, run.node);
   // A cleanup returns a node that the operation has not changed without a test.
   const bool was_tested =
-      KindHasSmokeTest(operation.spec) && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
+      operation.policy.tests_nodes() && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
   switch (hold.cause()) {
     case v1::QUARANTINE_CAUSE_UNTESTED:
       return was_tested || was_switched;

@@ -4,7 +4,7 @@
 
 #include "coordinator/fleet/servers.h"
 #include "coordinator/readmission/state.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 

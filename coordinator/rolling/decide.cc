@@ -7,13 +7,13 @@
 
 #include "coordinator/hold/lock.h"
 #include "coordinator/rolling/alerts/alert_steps.h"
-#include "coordinator/rolling/answers.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/procedure/invariants.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/procedure/step_runner.h"
 #include "coordinator/rolling/steps/begin_next_nodes.h"
+#include "coordinator/rolling/steps/collect_answers.h"
 #include "coordinator/rolling/steps/record_unit_failures.h"
-#include "coordinator/rolling/timing.h"
 #include "coordinator/rolling/traffic_control.h"
 
 namespace jettyfleet {

@@ -6,8 +6,8 @@
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/hold/reach.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/operation_input.h"
 
 namespace jettyfleet {
 

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -16,12 +18,12 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/rollout/archive_place.h"
-#include "coordinator/rolling/rollout/release_content.h"
-#include "coordinator/rolling/scenario.h"
-#include "coordinator/rolling/smoke/smoke_progress.h"
-#include "coordinator/rolling/timing.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/archive_place.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/procedure/procedures.h"
 
 namespace jettyfleet {
 namespace {
@@ -56,7 +58,7 @@ absl::Status CheckDuration(absl::string_view field, const google::protobuf::Dura
 }
 
 absl::Duration TimeForOthers(const v1::ClusterDescription& description, const v1::DrillSpec& spec) {
-  if (!TakesWholeNodes(spec) || description.resources().empty()) return absl::ZeroDuration();
+  if (!PolicyOf(spec).empties_node || description.resources().empty()) return absl::ZeroDuration();
   return (description.resources_size() - 1) * kStepForEachOther;
 }
 
@@ -82,7 +84,7 @@ absl::Status CheckBackTo(const v1::DrillSpec& spec) {
 }
 
 absl::Status CheckParts(const v1::RolloutSpec& rollout) {
-  if (rollout.also_size() >= kMostParts) {
+  if (std::ssize(PartsOf(rollout)) > kMostParts) {
     return absl::InvalidArgumentError(
         absl::StrCat("a rollout has at most ", kMostParts, " archives and configurations"));
   }
@@ -129,7 +131,8 @@ absl::Status CheckArchive(const v1::RolloutSpec& rollout) {
 
 absl::Status CheckCanaries(const v1::ClusterDescription& description, const v1::DrillSpec& spec) {
   // A task is also for nodes that the description leaves out.
-  const auto& nodes = spec.nodes_size() > 0 || spec.rollout().has_task() ? spec.nodes() : description.nodes();
+  const auto& nodes =
+      spec.nodes_size() > 0 || PolicyOf(spec).nodes == Policy::Nodes::kAllMembers ? spec.nodes() : description.nodes();
   const v1::RolloutSpec& rollout = spec.rollout();
   if (rollout.canary_count() > 0 && rollout.canary_nodes_size() > 0) {
     return absl::InvalidArgumentError("specify canaries either by name or by count, not both");
@@ -202,7 +205,7 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, v1::DrillSpec*
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
   if (rollout->has_task()) FillTaskDefaults(rollout);
   // In waves each cluster says where the parts belong.
-  const auto fill_target = [&resource](auto& part) {
+  const auto fill_target = [&resource](v1::RolloutPart& part) {
     if (!part.target().empty()) return;
     const bool is_archive = part.kind() == v1::RELEASE_KIND_FILE || part.kind() == v1::RELEASE_KIND_TREE;
     const auto folder = resource.configuration().find(part.name());
@@ -212,12 +215,15 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, v1::DrillSpec*
       part.set_target(ArchivePlaceOf(resource, part.name(), part.kind()));
     }
   };
-  if (ChangesArchive(*spec)) fill_target(*rollout);
-  for (v1::RolloutPart& part : *rollout->mutable_also()) fill_target(part);
-  if (ChangesArchive(*spec) && !spec->budget().has_slower_percent()) {
+  if (PolicyOf(*spec).changes_release()) {
+    std::vector<v1::RolloutPart> parts = PartsOf(*rollout);
+    absl::c_for_each(parts, fill_target);
+    SetParts(parts, rollout);
+  }
+  if (PolicyOf(*spec).changes_release() && !spec->budget().has_slower_percent()) {
     spec->mutable_budget()->set_slower_percent(kDefaultSlowerPercent);
   }
-  if (KindHasSmokeTest(*spec) && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
+  if (PolicyOf(*spec).tests_nodes() && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
     rollout->set_smoke_test(v1::SMOKE_TEST_MODE_ON);
   }
   if (!rollout->has_bake()) *rollout->mutable_bake() = ToProto(kDefaultBake);
@@ -282,29 +288,28 @@ absl::Duration LongestNotice(const v1::ClusterDescription& description) {
 // what a check port adds to a drain.
 absl::Duration DefaultLease(const v1::DrillSpec& spec, absl::Duration start, absl::Duration others,
                             absl::Duration notice) {
-  absl::Duration lease = HasTask(spec) ? kTaskLease : std::max(kDefaultLease, 4 * start) + 2 * others;
+  absl::Duration lease = PolicyOf(spec).runs_task ? kTaskLease : std::max(kDefaultLease, 4 * start) + 2 * others;
   // A fault's lease only bounds the fault: nothing is drained or stopped under it.
-  if (!TraitsOf(spec).without_warning) {
+  if (!PolicyOf(spec).injects_fault) {
     lease = std::max(lease, LeaseFor(ConnectionsDeadline(spec), StopDeadline(spec), FromProto(spec.step_deadline())));
   }
   // A drain may take half of the lease.
   const absl::Duration drain =
-      FromProto(spec.drain_deadline()) + (TraitsOf(spec).without_warning ? absl::ZeroDuration() : notice);
+      FromProto(spec.drain_deadline()) + (PolicyOf(spec).injects_fault ? absl::ZeroDuration() : notice);
   return std::min(std::max(lease, 2 * drain), kLongestLease);
 }
 
 void FillTimeLimits(const v1::ClusterDescription& description, const SiteTimes& site, v1::DrillSpec* spec) {
-  const ApplicationTimes times = TakesWholeNodes(*spec) ? TimesOfNode(site) : TimesOf(site, spec->resource());
+  const ApplicationTimes times = PolicyOf(*spec).empties_node ? TimesOfNode(site) : TimesOf(site, spec->resource());
   const TimeLimits limits = LimitsFor(description, times);
   const absl::Duration others = TimeForOthers(description, *spec);
   if (!spec->has_drain_deadline()) *spec->mutable_drain_deadline() = ToProto(DefaultDrain(*spec));
   if (!spec->has_gate_deadline()) *spec->mutable_gate_deadline() = ToProto(limits.gate);
   // An operator's step deadline applies to the stop as well.
   if (!spec->has_step_deadline()) {
-    const absl::Duration boot =
-        TraitsOf(*spec).may_fence || HasTask(*spec) ? kDefaultStepWithBoot : absl::ZeroDuration();
+    const absl::Duration boot = PolicyOf(*spec).node_may_leave_cluster() ? kDefaultStepWithBoot : absl::ZeroDuration();
     *spec->mutable_step_deadline() = ToProto(std::min(std::max(limits.start, boot) + others, kLongestStep));
-    const bool awaits_stop = !TraitsOf(*spec).without_warning || spec->scenario() == v1::SCENARIO_UNIT_STOP;
+    const bool awaits_stop = !PolicyOf(*spec).injects_fault || TraitsOf(*spec).stops_unit;
     if (awaits_stop && limits.stop + others > FromProto(spec->step_deadline())) {
       *spec->mutable_stop_deadline() = ToProto(std::min(limits.stop + others, kLongestStep));
     }
@@ -329,7 +334,7 @@ void FillDefaults(const v1::ClusterDescription& description, const SiteTimes& si
     spec->set_min_serving(resource == nullptr ? 1 : std::max<uint32_t>(1, resource->min_serving()));
   }
   // An archive's node has to run it, to be seen to.
-  if (ChangesArchive(*spec) && spec->return_policy() == v1::RETURN_POLICY_UNSPECIFIED) {
+  if (PolicyOf(*spec).changes_release() && spec->return_policy() == v1::RETURN_POLICY_UNSPECIFIED) {
     spec->set_return_policy(v1::RETURN_POLICY_REQUIRE);
   }
   // Without a spare node both mean the same; with one, Pacemaker leaves the instance there.
@@ -337,11 +342,11 @@ void FillDefaults(const v1::ClusterDescription& description, const SiteTimes& si
   if (spec->scenario() == v1::SCENARIO_DAEMON_KILL && spec->daemon() == v1::KillDaemon::DAEMON_UNSPECIFIED) {
     spec->set_daemon(v1::KillDaemon::DAEMON_CONTROLD);
   }
-  spec->set_without_drain(!TraitsOf(*spec).without_warning && !spec->rollout().catches_up() &&
+  spec->set_without_drain(!PolicyOf(*spec).injects_fault && PolicyOf(*spec).affects_clients &&
                           !IsBalanced(description, spec->resource()));
   FillTimeLimits(description, site, spec);
   // Clients of a node that goes without warning may feel it, for as long as load balancers take to notice.
-  if (TraitsOf(*spec).without_warning && !spec->budget().has_failed_requests()) {
+  if (PolicyOf(*spec).injects_fault && !spec->budget().has_failed_requests()) {
     spec->mutable_budget()->set_failed_requests(kNoticeSeconds * TrafficOf(description, spec->resource()).traffic.requests_per_second());
   }
   FillRolloutDefaults(resource == nullptr ? v1::ResourceDescription::default_instance() : *resource, spec);
@@ -365,19 +370,19 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
         spec.resource().empty() ? absl::StrCat("no resource is given; ", known, "; choose one with --resource")
                                 : absl::StrCat("unknown resource '", spec.resource(), "'; ", known));
   }
-  if (!TraitsOf(spec).known) {
+  if (spec.scenario() == v1::SCENARIO_UNSPECIFIED || !v1::Scenario_IsValid(spec.scenario())) {
     return absl::InvalidArgumentError(
         "unknown scenario; the coordinator is older than the client, so update the coordinator");
   }
   if (absl::Status rollout = CheckRolloutSpec(description, spec); !rollout.ok()) return rollout;
-  if (TraitsOf(spec).may_fence && !spec.allow_fencing()) {
+  if (PolicyOf(spec).may_fence && !spec.allow_fencing()) {
     return absl::InvalidArgumentError(absl::StrCat("scenario ", FindScenario(spec.scenario())->name,
                                                    " may get a node fenced; allow it with --allow-fencing"));
   }
   if (TraitsOf(spec).aimed_at_dc && spec.nodes_size() > 0) {
     return absl::InvalidArgumentError("scenario dc-loss always targets the DC; leave out --node");
   }
-  const bool kills_daemon = spec.scenario() == v1::SCENARIO_DAEMON_KILL || spec.scenario() == v1::SCENARIO_DC_LOSS;
+  const bool kills_daemon = TraitsOf(spec).kills_daemon;
   if (spec.daemon() != v1::KillDaemon::DAEMON_UNSPECIFIED && (!kills_daemon || *DaemonName(spec.daemon()) == '\0')) {
     return absl::InvalidArgumentError(kills_daemon ? "the coordinator does not know this daemon; update the coordinator"
                                                    : "--daemon works only with scenarios daemon-kill and dc-loss");
@@ -389,8 +394,8 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
       return absl::InvalidArgumentError(absl::StrCat("node ", node, " is given twice"));
     }
     // A task is for any member of the cluster, which is looked at when it begins.
-    const bool known =
-        HasTask(spec) || description.nodes_size() == 0 || std::count(description.nodes().begin(), description.nodes().end(), node) > 0;
+    const bool known = PolicyOf(spec).runs_task || description.nodes_size() == 0 ||
+                       std::count(description.nodes().begin(), description.nodes().end(), node) > 0;
     if (!known) {
       return absl::InvalidArgumentError(
           absl::StrCat("node ", node, " is not in the description of cluster ", description.cluster()));
@@ -416,9 +421,13 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
   return status;
 }
 
-absl::Duration LongestVisit(const v1::DrillSpec& spec) {
-  return FromProto(spec.rollout().task().time_limit()) + FromProto(spec.gate_deadline()) + FromProto(spec.baseline()) + FromProto(spec.lease()) +
-         FromProto(spec.step_deadline());
+bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other) {
+  const auto work = [](const v1::DrillSpec& spec) {
+    const v1::TaskSpec& task = spec.rollout().task();
+    return std::make_tuple(spec.resource(), KindOf(spec), spec.scenario(), spec.daemon(), task.name(), task.reboot(),
+                           FromProto(spec.drain_min()), FromProto(spec.drain_idle()));
+  };
+  return work(one) == work(other);
 }
 
 }  // namespace jettyfleet

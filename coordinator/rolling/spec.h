@@ -19,8 +19,8 @@ void FillDefaults(const ClusterView& view, v1::DrillSpec* spec);
 // InvalidArgument names the field, what is wrong with it and what it may be.
 absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::DrillSpec& spec);
 
-// From the gate before one node until it serves again, by the limits of a complete `spec`.
-absl::Duration LongestVisit(const v1::DrillSpec& spec);
+// Returns true if both do the same work on each node: the same scenario, task or kind of rollout of the same resource.
+bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other);
 
 }  // namespace jettyfleet
 

@@ -9,12 +9,12 @@
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
-#include "coordinator/rolling/gate/absence.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/traffic_window.h"
+#include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/real_traffic/real_traffic_watch.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/scenario.h"
-#include "coordinator/rolling/timing.h"
-#include "coordinator/rolling/traffic_window.h"
 
 namespace jettyfleet {
 namespace {
@@ -44,8 +44,7 @@ bool MayBeginBaselineEarly(const StepContext& context) {
   if (operation.is_stopped() || !operation.paused_by.empty() || !operation.IsBeforeFirstBaseline() ||
       operation.resumed_at != absl::InfinitePast())
     return false;
-  // A task may turn out to have nothing to do, and a rollback does not wait for a baseline.
-  if (HasTask(operation.spec) || !operation.spec.rollout().rolls_back().empty()) return false;
+  if (!operation.policy.measures_baseline_early) return false;
   if (context.dc == nullptr || context.dc->report.cluster().idle() != v1::ANSWER_YES) return false;
   return absl::c_all_of(context.view.description.resources(), [&context](const v1::ResourceDescription& resource) {
     return SeemsToServeEverywhere(resource, context);
@@ -56,8 +55,7 @@ bool MayBeginBaselineEarly(const StepContext& context) {
 
 void ControlTrafficProbe(StepContext* context) {
   const Operation& operation = context->op;
-  // No probe runs while a node gets a missed release, because that node serves no clients.
-  if (!HasTraffic(context->view.description) || operation.spec.rollout().catches_up()) return;
+  if (!HasTraffic(context->view.description) || !operation.policy.affects_clients) return;
   // A running probe is left alone, because the steps tell it which phase its requests belong to. The exception is an
   // operation that has lost contact with all agents, whose current phase is selected again below.
   if (context->input.traffic.running && operation.cut_offs == 0) return;
@@ -77,7 +75,7 @@ void PollClientErrors(StepContext* context) {
   const NodeRun* const run = context->op.Current();
   const bool is_out = run != nullptr && run->step >= v1::NODE_STEP_BASELINE;
   const bool is_needed = is_out || context->now < WatchedUntil(context->op) ||
-                         (context->op.planned && ComparesRealTraffic(context->op.spec));
+                         (context->op.planned && context->op.policy.compares_traffic);
   if (context->op.stop.has_value() || !is_needed) return;
   for (const auto& [name, balancer] : context->view.load_balancers) {
     const bool counts_errors = absl::c_any_of(balancer.report.lb_servers(),

@@ -3,7 +3,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_TRAFFIC_CONTROL_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_TRAFFIC_CONTROL_H_
 
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 

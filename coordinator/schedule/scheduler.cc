@@ -9,6 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/spec.h"
 #include "coordinator/schedule/calendar_event.h"
 

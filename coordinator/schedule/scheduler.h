@@ -13,7 +13,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "coordinator/limits/time_limits.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "coordinator/schedule/calendar_event.h"
 #include "proto/description.pb.h"
 #include "proto/operation.pb.h"

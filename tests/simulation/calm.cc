@@ -2,7 +2,8 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/simulation/alert_outcome.h"
 #include "tests/simulation/sim_releases.h"
 
@@ -144,10 +145,10 @@ std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
   }
   // Not where a node cannot be fenced, or where the coordinator would go with it; where an instance would not come back
   // as it has to, nothing is touched.
-  const ScenarioTraits traits = TraitsOf(world->spec());
-  const bool held_out = !traits.without_warning;
+  const Policy& policy = PolicyOf(world->spec());
+  const bool held_out = !policy.injects_fault;
   const bool stays_away = setup.clone_max < setup.nodes && setup.return_policy == v1::RETURN_POLICY_REQUIRE;
-  if (traits.may_fence && (stays_away || !setup.coordinator_node.empty() || world->cluster().fencing_fails > 0)) {
+  if (policy.may_fence && (stays_away || !setup.coordinator_node.empty() || world->cluster().fencing_fails > 0)) {
     return {};
   }
   if (setup.rollout == SimSetup::Rollout::kNodeOut)

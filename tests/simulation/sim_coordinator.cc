@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
 #include "coordinator/rolling/spec.h"
@@ -66,7 +67,7 @@ absl::Status SimCoordinator::Begin(const std::string& operation_id, const v1::Dr
   began.set_who(spec.who());
   began.set_why(spec.why());
   *began.mutable_operation_began()->mutable_spec() = spec;
-  MarkSuspectNodes(view(), began.mutable_operation_began()->mutable_spec());
+  MarkSuspectNodes(view(), PolicyOf(began.operation_began().spec()), began.mutable_operation_began()->mutable_spec());
   auto runner = std::make_unique<OperationRunner>(*journal_, *this, clock_, decide_);
   const absl::Status status = runner->Begin(std::move(began));
   if (status.ok()) {

@@ -70,7 +70,7 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   bool dead() const { return dead_; }
   const OperationRunner* runner() const { return runner_.get(); }
   bool has_traffic() const { return input_.traffic.running; }
-  ClusterView& view() { return *registry_.Find(kSimCluster); }
+  const ClusterView& view() const { return *registry_.Find(kSimCluster); }
 
   // How an operation rebuilt from the journal differs from the live one; empty when equal.
   std::string DifferenceFromJournal();

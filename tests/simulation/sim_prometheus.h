@@ -3,7 +3,7 @@
 #define JETTYFLEET_TESTS_SIMULATION_SIM_PROMETHEUS_H_
 
 #include "absl/time/time.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation_input.h"
 
 namespace jettyfleet {
 

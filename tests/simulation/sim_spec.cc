@@ -5,9 +5,10 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/limits/time_limits.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rolling/timing.h"
 #include "coordinator/schedule/scheduler.h"
 #include "tests/simulation/sim_application.h"
 
@@ -156,9 +157,9 @@ v1::DrillSpec SpecOf(const SimSetup& setup, const v1::ClusterDescription& descri
   *spec.mutable_drain_deadline() = ToProto(absl::Seconds(5));
   if (setup.most_cut_connections.has_value()) spec.mutable_budget()->set_cut_connections(*setup.most_cut_connections);
   spec.set_daemon(setup.daemon);
-  spec.set_allow_fencing(TraitsOf(spec).may_fence);
+  spec.set_allow_fencing(PolicyOf(spec).may_fence);
   // A node that is fenced has to boot.
-  *spec.mutable_step_deadline() = ToProto(absl::Seconds(TraitsOf(spec).may_fence ? 90 : 40));
+  *spec.mutable_step_deadline() = ToProto(absl::Seconds(PolicyOf(spec).may_fence ? 90 : 40));
   *spec.mutable_gate_deadline() = ToProto(absl::Seconds(20));
   if (!setup.few_answers) *spec.mutable_baseline() = ToProto(absl::Seconds(2));
   if (setup.scenario == v1::SCENARIO_ROLLOUT) FillRollout(setup, &spec);

@@ -11,9 +11,12 @@
 #include "common/archive/archive_name.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/simulation/sim_spec.h"
 
 namespace jettyfleet {
@@ -413,7 +416,8 @@ void SimWorld::NoteOthers(const std::set<std::string>& down) {
     std::set<std::string> whole;
     for (const auto& [node, unused] : cluster_.nodes()) {
       if (!other.application->IsFor(node)) continue;
-      if (!balancers_.IsReady(node, name) || (TakesWholeNodes(spec) && down.count(node) > 0)) kept_from.insert(node);
+      if (!balancers_.IsReady(node, name) || (PolicyOf(spec).empties_node && down.count(node) > 0))
+        kept_from.insert(node);
       if (other.application->Serves(node) && balancers_.InRotationEverywhere(node, name)) whole.insert(node);
     }
     if (kept_from != other.kept_from) {
@@ -482,7 +486,7 @@ void SimWorld::StartCoordinator() {
   }
   // The coordinator keeps the start times that it has seen, also over its own restarts.
   if (setup_.start_time > absl::ZeroDuration())
-    coordinator().view().start_times[kSimResource] = setup_.start_time + kUsualStart;
+    Editable(&coordinator().view())->start_times[kSimResource] = setup_.start_time + kUsualStart;
   if (!drains_first_) coordinator().bugs = setup_.bugs;
   absl::Status status;
   if (setup_.has_readmission) status = coordinator().StartReadmission(&notes_, setup_.decide_holds);

@@ -6,8 +6,9 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/simulation/features.h"
 
 namespace jettyfleet {
@@ -155,7 +156,7 @@ v1::Scenario AnyScenario(Chance* chance) {
     for (int number = 0; number < v1::Scenario_ARRAYSIZE; ++number) {
       v1::DrillSpec spec;
       if (v1::Scenario_IsValid(number)) spec.set_scenario(static_cast<v1::Scenario>(number));
-      if (TraitsOf(spec).known) scenarios->push_back(spec.scenario());
+      if (spec.scenario() != v1::SCENARIO_UNSPECIFIED) scenarios->push_back(spec.scenario());
     }
     return scenarios;
   }();
@@ -290,12 +291,12 @@ SimSetup Draw(uint64_t seed, int nodes, v1::Scenario scenario, Chance* drawn) {
   // Where nobody is warned, how soon HAProxy notices is part of the scenario.
   v1::DrillSpec spec;
   spec.set_scenario(setup.scenario);
-  if (!TraitsOf(spec).without_warning && setup.off_node.empty() && chance.Percent(30)) {
+  if (!PolicyOf(spec).injects_fault && setup.off_node.empty() && chance.Percent(30)) {
     setup.check_interval = chance.Between(absl::Seconds(1), absl::Seconds(20));
     setup.fall = 1 + chance.Below(3);
   }
   // Those that take the whole node have to take care of all that it runs; the others must leave it alone.
-  if (chance.Percent(TakesWholeNodes(spec) ? 50 : 10)) {
+  if (chance.Percent(PolicyOf(spec).empties_node ? 50 : 10)) {
     const int others = 1 + chance.Below(2);
     for (int i = 0; i < others; ++i) setup.others.push_back(2 + chance.Below(setup.nodes - 1));
   }

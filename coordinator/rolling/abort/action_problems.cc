@@ -9,8 +9,8 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/absence.h"
-#include "coordinator/rolling/rollout/node_task.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/node/absence.h"
 
 namespace jettyfleet {
 namespace {

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 

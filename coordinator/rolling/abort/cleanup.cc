@@ -11,18 +11,18 @@
 #include "coordinator/fleet/quarantine.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/fault/fault_effect.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/interface/step.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/node/failure_cleanup.h"
 #include "coordinator/rolling/node/keep_out.h"
 #include "coordinator/rolling/node/other_applications.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/node/rotation.h"
 #include "coordinator/rolling/node/smoke_run.h"
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/kept_out.h"
-#include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
@@ -82,7 +82,7 @@ bool HasFailedVerification(const NodeRun& run, absl::Time wait_until, const Step
   const Operation& operation = context.op;
   const bool is_late = context.now >= wait_until;
   if (HasFailedSmokeTest(run, context) || (is_late && !ApplicationsToTest(run, context).empty())) return true;
-  if (!MayHaveChanged(operation, run.node) || !KindHasSmokeTest(operation.spec)) return false;
+  if (!MayHaveChanged(operation, run.node) || !operation.policy.tests_nodes()) return false;
   const bool has_timed_out = is_late || operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
   const bool has_failed = context.dc != nullptr && context.resource != nullptr &&
                           !FailuresOf(context.dc->report.cluster(), *context.resource, run.node).empty();
@@ -99,8 +99,8 @@ bool IsStillQuarantined(const NodeRun& run, const StepContext& context) {
 // Returns true if a rollback found the node without clients, and has stopped before it replaced the failed release.
 bool StillAwaitsRollback(const NodeRun& run, const Operation& operation) {
   const bool had_no_clients = run.entered.contains(v1::NODE_STEP_MAINT) && !run.entered.contains(v1::NODE_STEP_DRAIN);
-  return !operation.spec.rollout().rolls_back().empty() && had_no_clients && !MayHaveChanged(operation, run.node) &&
-         !run.entered.contains(v1::NODE_STEP_LB_READY);
+  return operation.policy.release == Policy::Release::kPrevious && had_no_clients &&
+         !MayHaveChanged(operation, run.node) && !run.entered.contains(v1::NODE_STEP_LB_READY);
 }
 
 bool IsLastResort(const NodeRun& run, const StepContext& context) {
@@ -168,7 +168,8 @@ StepResult AwaitInstanceAndClearFaultFailures(const NodeRun& run, const CleanupP
   const Operation& operation = context->op;
   // If the operation stopped because a repaired node did not serve by its deadline, that node is not waited for a
   // second time.
-  const bool repair_timed_out = HasNotHelped(operation) && operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
+  const bool repair_timed_out =
+      HasRepairFailed(operation) && operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
   if (plan.task == TaskState::kRunning || repair_timed_out || context->now >= plan.wait_until) {
     return StepResult::Done();
   }
@@ -192,11 +193,11 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   // The operation may have stopped because the DC was lost, so every node is asked which node is the DC now.
   context->AskAllNodes(Reach::Fact::kCluster, kClusterPoll);
   // Whether a node that fails its tests may stay out depends on the other nodes' servers.
-  if (KindHasSmokeTest(operation.spec)) context->LookAtServers(kGatePoll);
+  if (operation.policy.tests_nodes()) context->LookAtServers(kGatePoll);
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {
-    if (IsChanging(operation, node)) return StepResult::Waiting("a node to finish switching releases");
+    if (operation.SwitchOn(node).is_pending) return StepResult::Waiting("a node to finish switching releases");
   }
 
   const CleanupPlan plan = PlanCleanup(run, *context);

@@ -9,9 +9,9 @@
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/serving.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -30,8 +30,7 @@ bool WasOfflineAtBaseline(const Operation& operation, const NodeVisit& run, cons
 // Returns true if `node` is the one being worked on and is meant to drop out of the cluster, by fencing or for a
 // maintenance task.
 bool IsExpectedToLeaveCluster(const Operation& operation, const NodeVisit& run, const std::string& node) {
-  const ScenarioTraits traits = TraitsOf(operation.spec);
-  return node == run.node && run.step >= v1::NODE_STEP_ACT && (traits.may_fence || traits.leaves_cluster);
+  return node == run.node && run.step >= v1::NODE_STEP_ACT && operation.policy.node_may_leave_cluster();
 }
 
 // Describes a node whose own agent reports that it has lost quorum or left the cluster unexpectedly, or returns "".
@@ -59,7 +58,7 @@ std::string NodeStatusProblem(const Operation& operation, const ClusterView& vie
   if (node.maintenance()) return absl::StrCat("node ", name, " was put into maintenance");
   // A patch night also covers nodes that an operator had put into standby, so standby is tolerated on nodes that had no
   // instance at the start.
-  const bool had_no_instance = HasTask(operation.spec) && !absl::c_linear_search(operation.instance_nodes, name);
+  const bool had_no_instance = operation.policy.runs_task && !absl::c_linear_search(operation.instance_nodes, name);
   if (node.standby() && name != run.node && !had_no_instance)
     return absl::StrCat("node ", name, " was put into standby");
   return "";
@@ -70,10 +69,10 @@ std::string DescribeUnexpectedResourceFailure(const Operation& operation, const 
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
   std::vector<const v1::FailureFact*> expected;
   if (resource != nullptr && run.step >= v1::NODE_STEP_ACT) {
-    expected = OurFailures(operation.spec, fact, *resource, run.node);
+    expected = OurFailures(operation.policy, fact, *resource, run.node);
   }
   for (const v1::FailureFact& failure : fact.failures()) {
-    const bool is_unrelated = IsOthersProbe(view, fact, failure) || IsOfOthers(operation.spec, view, fact, failure);
+    const bool is_unrelated = IsOthersProbe(view, fact, failure) || IsOfOthers(operation, view, fact, failure);
     if (!is_unrelated && !absl::c_linear_search(expected, &failure)) return DescribeFailure(failure);
   }
   return "";

@@ -9,12 +9,12 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/absence.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/rotation.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/steps/mark_release.h"
 #include "coordinator/rolling/steps/switch_release.h"
 
@@ -50,14 +50,14 @@ StepResult ReturnBrokenNodeToRotation(const NodeRun& run, const HostView& host, 
                                       StepContext* context) {
   if (FindQuarantine(context->view, run.node, context->resource->name()) != nullptr) return StepResult::Done();
   RETURN_UNLESS_DONE(UndoServerLeases(run, context));
-  const absl::Time give_up_at = since + PatienceWithOthers(context->op.spec);
+  const absl::Time give_up_at = since + OptionalWaitLimit(context->op.spec);
   context->WakeAt(give_up_at);
   if (context->now >= give_up_at) return StepResult::Done();
   context->Ask(host, Reach::Fact::kHttp, kHttpPoll);
   for (const ServerRef& server : ServersFor(context->view, context->resource->name(), run.node)) {
     if (server.lb != nullptr) context->Ask(*server.lb, Reach::Fact::kLbServers, kLbPoll);
   }
-  const v1::NodeHealth health = JudgeClients(context->view, *context->resource, run.node, since).health;
+  const v1::NodeHealth health = AssessNodeHealth(context->view, *context->resource, run.node, since).health;
   return StepResult::DoneIf(health != v1::NODE_HEALTH_UNCLEAR, "a conclusive health check result for the node");
 }
 

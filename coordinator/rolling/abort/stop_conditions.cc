@@ -10,8 +10,8 @@
 #include "coordinator/rolling/abort/action_problems.h"
 #include "coordinator/rolling/abort/cluster_problems.h"
 #include "coordinator/rolling/alerts/alert_rules.h"
-#include "coordinator/rolling/gate/budget.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/repair/repair.h"
+#include "coordinator/rolling/traffic/budget.h"
 
 namespace jettyfleet {
 namespace {
@@ -48,7 +48,7 @@ StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& contex
   const Operation& operation = context.op;
   // While the node is in GATE, the precheck looks for cluster problems itself and has its own messages.
   if (run.step < v1::NODE_STEP_BASELINE) return StepResult::Done();
-  const bool is_repair = Mends(operation, run.node);
+  const bool is_repair = IsNodeUnderRepair(operation, run.node);
   RETURN_UNLESS_DONE(
       FailIfProblem(v1::StopRequested::CAUSE_CLUSTER, is_repair ? RepairedNodeProblem(operation, context.view, run)
                                                                 : ClusterProblem(operation, context.view, run)));
@@ -57,7 +57,7 @@ StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& contex
   RETURN_UNLESS_DONE(FailIfProblem(v1::StopRequested::CAUSE_ACTION_FAILED, FailedActionProblem(operation, run)));
   // `min_serving` is not enforced for a node that is being repaired or gets a missed release, because it was not
   // counted as serving.
-  const bool takes_capacity = !is_repair && !operation.spec.rollout().catches_up() && run.step <= v1::NODE_STEP_LEAVE;
+  const bool takes_capacity = !is_repair && operation.policy.affects_clients && run.step <= v1::NODE_STEP_LEAVE;
   if (!takes_capacity) return StepResult::Done();
   return FailIfProblem(v1::StopRequested::CAUSE_CLUSTER, CapacityProblem(operation, context.view, run));
 }

@@ -4,9 +4,9 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
@@ -20,8 +20,8 @@ bool IsInBaseline(const v1::AlertBaselineTaken& baseline, const std::string& nod
 
 }  // namespace
 
-bool WatchesAlerts(const v1::DrillSpec& spec, const v1::ClusterDescription& description) {
-  return !description.alerts().stop_on().empty() && (!spec.has_rollout() || KindHasSmokeTest(spec));
+bool WatchesAlerts(const Policy& policy, const v1::ClusterDescription& description) {
+  return !description.alerts().stop_on().empty() && policy.watches_alerts;
 }
 
 bool IsRepairingNodes(const Operation& operation, const ClusterView& view) {
@@ -32,7 +32,7 @@ bool IsRepairingNodes(const Operation& operation, const ClusterView& view) {
     return run.health == v1::NODE_HEALTH_UNSPECIFIED && operation.Touched(run.node);
   });
   if (has_changed_healthy_node) return is_latest_a_repair && !operation.visits.back().ended;
-  return is_latest_a_repair || IsBroken(operation, view);
+  return is_latest_a_repair || AwaitsMoreRepairs(operation, view);
 }
 
 std::set<std::string> NodesChangedLast(const Operation& operation) {

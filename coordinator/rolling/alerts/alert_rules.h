@@ -7,14 +7,13 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/operation_input.h"
 
 namespace jettyfleet {
 
-// Returns true if the description has alerts.stop_on and the operation is subject to it. Rollbacks and catch-ups are
-// not, because they may be what ends an alert, and neither is `node out`.
-bool WatchesAlerts(const v1::DrillSpec& spec, const v1::ClusterDescription& description);
+// Returns true if the description has alerts.stop_on and the operation is subject to it.
+bool WatchesAlerts(const Policy& policy, const v1::ClusterDescription& description);
 
 // Returns true while the operation works on nodes that did not serve, which an alert must neither stop nor delay.
 bool IsRepairingNodes(const Operation& operation, const ClusterView& view);

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/alerts/alert_rules.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -17,14 +17,15 @@ constexpr absl::Duration kLongestAlertSilence = absl::Minutes(10);
 
 bool HasStopOnAnswer(const StepContext& context) { return context.input.stop_on.asked_at != absl::InfinitePast(); }
 
-absl::string_view DespiteAlertsHint(const v1::DrillSpec& spec) {
-  const bool has_flag = spec.has_rollout() && !IsByHand(spec) && spec.schedule().empty();
+absl::string_view DespiteAlertsHint(const Operation& operation) {
+  const bool has_flag = operation.policy.outlasts_prometheus_outage && !operation.policy.leaves_node_out &&
+                        operation.spec.schedule().empty();
   return has_flag ? "; to roll out anyway, add --despite-alerts and --why" : "";
 }
 
 StepResult RecordAlerts(StepContext* context) {
   const Operation& operation = context->op;
-  if (!WatchesAlerts(operation.spec, context->view.description)) return StepResult::Done();
+  if (!WatchesAlerts(operation.policy, context->view.description)) return StepResult::Done();
   const StopOnAnswer& answer = context->input.stop_on;
   if (!answer.problem.empty() && !operation.alerts_unwatched.has_value()) {
     return context->RecordAlertsUnwatched(answer.problem);
@@ -36,7 +37,7 @@ StepResult RecordAlerts(StepContext* context) {
 StepResult AwaitFinalAlerts(StepContext* context) {
   const Operation& operation = context->op;
   const absl::Time end = EndOfLastNode(operation);
-  if (end == absl::InfiniteFuture() || !WatchesAlerts(operation.spec, context->view.description) ||
+  if (end == absl::InfiniteFuture() || !WatchesAlerts(operation.policy, context->view.description) ||
       IsRepairingNodes(operation, context->view) || context->input.stop_on.asked_at >= end) {
     return StepResult::Done();
   }
@@ -51,7 +52,7 @@ StepResult AwaitFinalAlerts(StepContext* context) {
 std::string WhyAlertsAreUnknown(const StepContext& context) {
   const bool is_waived = context.op.spec.despite_alerts();
   if (context.input.are_alerts_unknown && !is_waived) return context.input.alerts;
-  if (!WatchesAlerts(context.op.spec, context.view.description) || HasStopOnAnswer(context)) return "";
+  if (!WatchesAlerts(context.op.policy, context.view.description) || HasStopOnAnswer(context)) return "";
   const std::string& problem = context.input.stop_on.problem;
   // Even with --despite-alerts the first attempt is awaited, so that the baseline is older than the first change.
   if (problem.empty()) return "Prometheus has not answered alerts.stop_on yet";
@@ -61,7 +62,8 @@ std::string WhyAlertsAreUnknown(const StepContext& context) {
 absl::Duration AlertSilenceTimeout(const Operation& operation) {
   const v1::DrillSpec& spec = operation.spec;
   const absl::Duration gate_timeout = FromProto(spec.gate_deadline());
-  const bool is_rollout_under_way = spec.has_rollout() && !spec.has_closes_at() && operation.Touched();
+  const bool is_rollout_under_way =
+      operation.policy.outlasts_prometheus_outage && !spec.has_closes_at() && operation.Touched();
   return is_rollout_under_way ? std::max(gate_timeout, kLongestAlertSilence) : gate_timeout;
 }
 
@@ -73,20 +75,20 @@ const OperationStep kAwaitFinalAlertsStep = {.name = "await final alerts", .run 
 
 StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* context) {
   // A node that a rollout has drained already is not held, because its lease would run out and fail the rollout.
-  const bool is_drained = context->op.spec.has_rollout() && run.step > v1::NODE_STEP_BASELINE;
-  if (is_drained || Mends(context->op, run.node)) return StepResult::Done();
+  const bool is_drained = context->op.policy.outlasts_prometheus_outage && run.step > v1::NODE_STEP_BASELINE;
+  if (is_drained || IsNodeUnderRepair(context->op, run.node)) return StepResult::Done();
   const std::string why = WhyAlertsAreUnknown(*context);
   if (why.empty()) return StepResult::Done();
   const absl::Time deadline = since + AlertSilenceTimeout(context->op);
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("a response from Prometheus");
   return StepResult::Failed(v1::StopRequested::CAUSE_ALERTS_UNKNOWN,
-                            absl::StrCat("gate closed for ", run.node, ": ", why, DespiteAlertsHint(context->op.spec)));
+                            absl::StrCat("gate closed for ", run.node, ": ", why, DespiteAlertsHint(context->op)));
 }
 
 std::string FiringAlertsProblem(const StepContext& context) {
   if (context.input.alerts.empty() || context.input.are_alerts_unknown || context.op.spec.despite_alerts()) return "";
-  return absl::StrCat(context.input.alerts, DespiteAlertsHint(context.op.spec));
+  return absl::StrCat(context.input.alerts, DespiteAlertsHint(context.op));
 }
 
 }  // namespace jettyfleet

@@ -3,7 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_ALERTS_ALERT_STEPS_H_
 
 #include "absl/time/time.h"
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

@@ -9,8 +9,8 @@
 #include "absl/algorithm/container.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/duration/time_spent.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -31,13 +31,12 @@ Rounds RoundsDone(const Operation& operation) {
   return {std::ssize(all), std::ssize(with_work)};
 }
 
-Rounds RoundsPlanned(const v1::DrillSpec& spec, const PlannedVisits& visits) {
-  if (!spec.has_rollout()) return {visits.size(), visits.size()};
+Rounds RoundsPlanned(const v1::DrillSpec& spec, const Policy& policy, const PlannedVisits& visits) {
   std::set<uint32_t> all;
   std::set<uint32_t> with_work;
   for (const v1::PlannedVisit& visit : visits) {
     all.insert(visit.turn());
-    if (!HasTask(spec) || NodeHasToLeave(spec.rollout().task(), visit.task())) with_work.insert(visit.turn());
+    if (!policy.runs_task || NodeHasToLeave(spec.rollout().task(), visit.task())) with_work.insert(visit.turn());
   }
   return {std::ssize(all), std::ssize(with_work)};
 }
@@ -72,20 +71,9 @@ absl::Duration ScaleToPlan(const Operation& earlier, const Rounds& planned, absl
 
 }  // namespace
 
-bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other) {
-  const auto work = [](const v1::DrillSpec& spec) {
-    const v1::RolloutSpec& rollout = spec.rollout();
-    return std::make_tuple(spec.resource(), spec.scenario(), spec.daemon(), rollout.restart_only(),
-                           rollout.catches_up(), rollout.rolls_back().empty(), rollout.task().name(),
-                           rollout.task().reboot(), IsByHand(spec), FromProto(spec.drain_min()),
-                           FromProto(spec.drain_idle()));
-  };
-  return work(one) == work(other);
-}
-
 bool IsTypicalRun(const Operation& operation) {
   const bool has_passed = operation.end.has_value() && operation.end->state() == v1::OPERATION_STATE_PASSED;
-  return has_passed && operation.resumed_at == absl::InfinitePast() && !Mends(operation) &&
+  return has_passed && operation.resumed_at == absl::InfinitePast() && !IncludesRepairs(operation) &&
          RoundsDone(operation).with_work > 0;
 }
 
@@ -96,7 +84,8 @@ v1::DurationEstimate EstimateDuration(const v1::DrillSpec& spec, const PlannedVi
   std::vector<absl::Duration> times;
   times.reserve(earlier.size());
   for (const Operation& operation : earlier) {
-    times.push_back(ScaleToPlan(operation, RoundsPlanned(spec, visits), FromProto(spec.rollout().bake())));
+    times.push_back(
+        ScaleToPlan(operation, RoundsPlanned(spec, operation.policy, visits), FromProto(spec.rollout().bake())));
   }
   absl::c_sort(times);
   estimate.set_operations(times.size());

@@ -4,16 +4,13 @@
 
 #include <vector>
 
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/operation.pb.h"
 #include "proto/rollout.pb.h"
 
 namespace jettyfleet {
 
 using PlannedVisits = google::protobuf::RepeatedPtrField<v1::PlannedVisit>;
-
-// Returns true if both do the same work on each node: the same scenario, task or kind of rollout of the same resource.
-bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other);
 
 // Returns true if the operation passed, took a healthy node out, and was not interrupted by a coordinator's restart.
 bool IsTypicalRun(const Operation& operation);

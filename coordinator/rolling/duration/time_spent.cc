@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "common/proto_time.h"
-#include "coordinator/rolling/rollout/release_content.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -59,7 +59,7 @@ class StepTimeline {
   std::map<absl::Time, Edge> edges_;
 };
 
-TimedStep TimedStepOfState(v1::NodeStep state, const v1::DrillSpec& spec) {
+TimedStep TimedStepOfState(v1::NodeStep state, const Policy& policy) {
   switch (state) {
     case v1::NODE_STEP_GATE:
       return TimedStep::kGate;
@@ -70,9 +70,9 @@ TimedStep TimedStepOfState(v1::NodeStep state, const v1::DrillSpec& spec) {
       return TimedStep::kDrain;
     case v1::NODE_STEP_ACT:
     case v1::NODE_STEP_RESTORE:
-      return TraitsOf(spec).without_warning ? TimedStep::kFault : TimedStep::kRules;
+      return policy.injects_fault ? TimedStep::kFault : TimedStep::kRules;
     case v1::NODE_STEP_LEAVE:
-      return TraitsOf(spec).without_warning ? TimedStep::kFault : TimedStep::kStop;
+      return policy.injects_fault ? TimedStep::kFault : TimedStep::kStop;
     case v1::NODE_STEP_LB_READY:
       return TimedStep::kUndrain;
     case v1::NODE_STEP_CLUSTER_IDLE:
@@ -89,18 +89,18 @@ TimedStep TimedStepOfState(v1::NodeStep state, const v1::DrillSpec& spec) {
 void AddNodeStates(const Operation& operation, const NodeVisit& visit, StepTimeline* timeline) {
   for (auto state = visit.entered.begin(); state != visit.entered.end(); ++state) {
     const absl::Time end = std::next(state) == visit.entered.end() ? visit.ended_at : std::next(state)->second;
-    const TimedStep step = TimedStepOfState(state->first, operation.spec);
+    const TimedStep step = TimedStepOfState(state->first, operation.policy);
     // An application may answer before Pacemaker has reported its start.
     const absl::Time answers_at = step == TimedStep::kStart && visit.HasReached(v1::NODE_STEP_HTTP_READY)
                                       ? std::max(state->second, visit.Reached(v1::NODE_STEP_HTTP_READY))
                                       : end;
     timeline->Add(SpanLayer::kNodeState, step, state->second, std::min(answers_at, end));
     timeline->Add(SpanLayer::kNodeState, TimedStep::kSettle, answers_at, end);
-    if (step == TimedStep::kStop && (HasTask(operation.spec) || ChangesArchive(operation.spec))) {
+    if (step == TimedStep::kStop && (operation.policy.runs_task || operation.policy.changes_release())) {
       absl::Time stopped_at = visit.Reached(v1::NODE_STEP_LEAVE);
       for (const auto& [name, other] : visit.others)
         stopped_at = std::max(stopped_at, other.Reached(v1::NODE_STEP_LEAVE));
-      timeline->Add(SpanLayer::kWithinState, HasTask(operation.spec) ? TimedStep::kTask : TimedStep::kSwitch,
+      timeline->Add(SpanLayer::kWithinState, operation.policy.runs_task ? TimedStep::kTask : TimedStep::kSwitch,
                     stopped_at, end);
     }
     if (step != TimedStep::kUndrain) continue;

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {

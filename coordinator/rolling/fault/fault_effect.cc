@@ -7,7 +7,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/fault/node_loss.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -22,14 +22,15 @@ absl::Time FaultBeganAt(const NodeRun& run, const StepContext& context) {
 
 bool IsFaultObserved(const NodeRun& run, absl::Time since, const StepContext& context) {
   const ScenarioTraits traits = TraitsOf(context.op.spec);
-  if (traits.may_fence && (NodeIsGone(run, context.view, since) || InstanceHasEnded(run, context))) return true;
+  const bool may_fence = context.op.policy.may_fence;
+  if (may_fence && (NodeIsGone(run, context.view, since) || InstanceHasEnded(run, context))) return true;
   const HostView* const host = ConnectedNode(context.view, run.node);
   if (host == nullptr) return false;
-  if (!traits.leased_on_node) return !traits.may_fence && DoNodeReportsShowFault(run, *host, since, context);
+  if (!traits.leased_on_node) return !may_fence && DoNodeReportsShowFault(run, *host, since, context);
   if (!HoldsLease(*host, FaultLeaseId(context.op.id, run.node))) return false;
   // A lease on the node does not prove the fault, because the agent creates it first and may have died in between. A
   // fault that the application may tolerate must be seen to have an effect, or the drill could pass without a test.
-  return !traits.may_go_unfelt || DoNodeReportsShowFault(run, *host, since, context);
+  return !traits.may_be_tolerated || DoNodeReportsShowFault(run, *host, since, context);
 }
 
 }  // namespace
@@ -58,13 +59,12 @@ bool IsFaultInjected(const NodeRun& run, const StepContext& context) {
 }
 
 bool WasUnrepeatableFaultAttempted(const NodeRun& run, const StepContext& context) {
-  const ScenarioTraits traits = TraitsOf(context.op.spec);
   const IssuedAction* const last = context.op.LastAttempt(ActPurpose(context.op, run));
-  return last != nullptr && last->ended && traits.may_fence && !traits.leased_on_node;
+  return last != nullptr && last->ended && context.op.policy.may_fence && !TraitsOf(context.op.spec).leased_on_node;
 }
 
 bool IsInstanceKeptOffNodeByFault(const NodeRun& run, const StepContext& context) {
-  if (!TraitsOf(context.op.spec).leaves_failure || context.resource == nullptr || context.dc == nullptr) return false;
+  if (!context.op.policy.crashes_instance || context.resource == nullptr || context.dc == nullptr) return false;
   const v1::ClusterFact& fact = context.dc->report.cluster();
   const bool is_settled =
       context.dc->fresh.cluster >= run.Entered(v1::NODE_STEP_CLUSTER_START) && fact.idle() == v1::ANSWER_YES;

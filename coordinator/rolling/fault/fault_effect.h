@@ -4,7 +4,7 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 

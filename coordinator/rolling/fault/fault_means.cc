@@ -8,7 +8,7 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -19,33 +19,20 @@ std::string Missing(absl::string_view what, const v1::FaultMean& mean) {
   return absl::StrCat(what, mean.available() == v1::ANSWER_NO ? ": " : " is unknown: ", mean.why());
 }
 
-std::string Missing(const v1::DrillSpec& spec, const v1::FaultMeans& means) {
-  const bool drops_packets = spec.scenario() == v1::SCENARIO_PORT_BLACKHOLE ||
-                             spec.scenario() == v1::SCENARIO_PEER_PARTITION ||
-                             spec.scenario() == v1::SCENARIO_STORE_OUTAGE;
+// Returns what the node lacks for the fault, or "" if it has everything.
+std::string FindMissingMeans(const ScenarioTraits& fault, const Policy& policy, const v1::FaultMeans& means) {
   std::string missing;
-  if (spec.scenario() == v1::SCENARIO_STORE_OUTAGE) missing = Missing("a session store", means.store());
-  if (spec.scenario() == v1::SCENARIO_DISK_FULL) missing = Missing("a disk to fill", means.disk());
-  if (TraitsOf(spec).slows_stop && !means.has_stop_timeout()) missing = "the unit's TimeoutStopSec is unknown";
-  if (!missing.empty()) return missing;
-  if (drops_packets) missing = Missing("the packet filter", means.packet_filter());
-  if (!missing.empty() || !TraitsOf(spec).may_fence) return missing;
+  if (fault.needs_session_store) missing = Missing("a session store", means.store());
+  if (fault.needs_disk_to_fill) missing = Missing("a disk to fill", means.disk());
+  if (policy.slows_stop && !means.has_stop_timeout()) missing = "the unit's TimeoutStopSec is unknown";
+  if (missing.empty() && fault.needs_packet_filter) missing = Missing("the packet filter", means.packet_filter());
+  if (!missing.empty() || !policy.may_fence) return missing;
   missing = Missing("fencing", means.fencing());
   if (missing.empty()) missing = Missing("the cluster's start at boot", means.starts_at_boot());
-  if (missing.empty() && spec.scenario() == v1::SCENARIO_PEER_PARTITION && means.peers_size() == 0) {
+  if (missing.empty() && fault.needs_peer_addresses && means.peers_size() == 0) {
     missing = absl::StrCat("the other nodes' addresses are unknown: ", means.peers_error());
   }
   return missing;
-}
-
-// Where Jetty writes and where its sessions are is looked for with a closer look.
-bool NeedsCloseLook(const v1::DrillSpec& spec) {
-  return spec.scenario() == v1::SCENARIO_STORE_OUTAGE || spec.scenario() == v1::SCENARIO_DISK_FULL;
-}
-
-bool Needed(const v1::DrillSpec& spec) {
-  return TraitsOf(spec).may_fence || TraitsOf(spec).slows_stop || NeedsCloseLook(spec) ||
-         spec.scenario() == v1::SCENARIO_PORT_BLACKHOLE;
 }
 
 v1::InspectedResource CloseLookAt(const v1::ResourceDescription& resource) {
@@ -59,15 +46,10 @@ v1::InspectedResource CloseLookAt(const v1::ResourceDescription& resource) {
   return asked;
 }
 
-bool Fences(const v1::DrillSpec& spec) {
-  return spec.scenario() == v1::SCENARIO_NODE_CRASH ||
-         (spec.scenario() == v1::SCENARIO_DC_LOSS && spec.daemon() == v1::KillDaemon::DAEMON_UNSPECIFIED);
-}
-
 }  // namespace
 
 const HostView* ChooseFaultAgent(const NodeRun& run, const StepContext& context) {
-  if (!Fences(context.op.spec)) return ConnectedNode(context.view, run.node);
+  if (!TraitsOf(context.op.spec).fences_node) return ConnectedNode(context.view, run.node);
   for (const auto& [name, host] : context.view.nodes) {
     if (host.connected && name != run.node && &host != context.dc) return &host;
   }
@@ -82,7 +64,7 @@ v1::Action FaultFor(const NodeVisit& visit, const v1::ResourceDescription& resou
     *act->mutable_duration() = spec.lease();
     return act;
   };
-  if (Fences(spec)) {
+  if (TraitsOf(spec).fences_node) {
     action.mutable_fence_node()->set_node(visit.node);
     return action;
   }
@@ -128,10 +110,14 @@ const v1::FaultMeans* FaultMeansOf(const NodeVisit& visit, const Operation& oper
 }
 
 StepResult CheckFaultCapabilities(const NodeRun& run, StepContext* context) {
-  const v1::DrillSpec& spec = context->op.spec;
-  if (!Needed(spec)) return StepResult::Done();
+  const ScenarioTraits fault = TraitsOf(context->op.spec);
+  const Policy& policy = context->op.policy;
+  // Only an inspection of the application shows where it writes and where its sessions are.
+  const bool needs_inspection = fault.needs_session_store || fault.needs_disk_to_fill;
+  if (!policy.may_fence && !policy.slows_stop && !fault.needs_packet_filter && !needs_inspection)
+    return StepResult::Done();
   if (const v1::FaultMeans* const means = FaultMeansOf(run, context->op)) {
-    const std::string missing = Missing(spec, *means);
+    const std::string missing = FindMissingMeans(fault, policy, *means);
     if (missing.empty()) return StepResult::Done();
     return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
                               absl::StrCat("this scenario is not possible on node ", run.node, ": ", missing));
@@ -145,7 +131,7 @@ StepResult CheckFaultCapabilities(const NodeRun& run, StepContext* context) {
   if (goal != Goal::kIssue) return StepResult::Waiting("the node to report whether the fault can be injected");
   v1::Action action;
   action.mutable_look_at_fault_means()->set_unit(context->resource->unit());
-  if (NeedsCloseLook(spec)) *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*context->resource);
+  if (needs_inspection) *action.mutable_look_at_fault_means()->mutable_resource() = CloseLookAt(*context->resource);
   return context->Send(run.node, run.node, purpose, action, kFaultActionTimeout);
 }
 

@@ -3,7 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_FAULT_FAULT_MEANS_H_
 
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 #include "proto/action.pb.h"
 
 namespace jettyfleet {

@@ -17,12 +17,12 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/plan/planner.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/gate/gate_parts.h"
-#include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/gate/mixed_versions.h"
 #include "coordinator/rolling/gate/unmanaged.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -41,7 +41,7 @@ class Gate : private GateParts {
   std::vector<GateProblem> Judge() {
     if (!HasResource()) return std::move(problems_);
     dc_ = DcView(view_);
-    if (TraitsOf(op_.spec).may_fence && node_ == view_.coordinator_node) {
+    if (op_.policy.may_fence && node_ == view_.coordinator_node) {
       Refuse(absl::StrCat("the coordinator runs on node ", node_,
                           ", which this drill may fence; select the other nodes with --node"));
     }
@@ -129,7 +129,7 @@ class Gate : private GateParts {
         if (!node.standby_onfail() && MayDoTaskIn(node.name())) continue;
         Refuse(absl::StrCat(
             "node ", node.name(), " is in standby",
-            HasTask(op_.spec)
+            op_.policy.runs_task
                 ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
                                " --only cluster.nodes'), or update only that node with --node ", node.name())
                 : ""));
@@ -145,7 +145,7 @@ class Gate : private GateParts {
   bool MayDoTaskIn(const std::string& standby) const {
     const std::set<std::string> started = StartedOn(Fact(), *resource_);
     const bool is_spared = started.count(node_) == 0 || started.size() > op_.spec.min_serving();
-    return HasTask(op_.spec) && started.count(standby) == 0 && is_spared;
+    return op_.policy.runs_task && started.count(standby) == 0 && is_spared;
   }
 
   void JudgeCluster() {
@@ -155,7 +155,7 @@ class Gate : private GateParts {
     // not ours to judge.
     for (const v1::FailureFact& failure : Fact().failures()) {
       if (IsOthersProbe(view_, Fact(), failure)) continue;
-      if (IsOfOthers(op_.spec, view_, Fact(), failure)) continue;
+      if (IsOfOthers(op_, view_, Fact(), failure)) continue;
       Refuse(absl::StrCat("failed action ", failure.operation(), " of ", failure.resource(), " on ", failure.node(),
                           "; find the cause; ", "'jettyfleet check ", view_.cluster,
                           " --only cluster.failures' says whether a cleanup is harmless"));
@@ -166,11 +166,10 @@ class Gate : private GateParts {
     });
     // What hits a node's membership needs fencing to end well; all else takes no vote.
     const bool accepts_no_fencing =
-        !TraitsOf(op_.spec).may_fence && (op_.spec.without_fencing() || view_.description.has_without_fencing());
-    const ScenarioTraits traits = TraitsOf(op_.spec);
-    const std::string votes = !one_is_off                                 ? VotesProblem(Fact(), accepts_no_fencing)
-                              : traits.leaves_cluster || traits.may_fence ? MarginProblem(Fact().quorum())
-                                                                          : "";
+        !op_.policy.may_fence && (op_.spec.without_fencing() || view_.description.has_without_fencing());
+    const std::string votes = !one_is_off                           ? VotesProblem(Fact(), accepts_no_fencing)
+                              : op_.policy.node_may_leave_cluster() ? MarginProblem(Fact().quorum())
+                                                                    : "";
     if (!votes.empty()) Refuse(votes);
     if (std::string stranded = WhyNodeCouldNotRejoin(op_, Fact(), node_); !stranded.empty()) Refuse(stranded);
   }
@@ -191,15 +190,15 @@ class Gate : private GateParts {
       Wait(absl::StrCat(started.size(), " instances", of, " are started, expected ", application.holders.size()));
     }
     const bool has_one = started.count(node_) > 0;
-    if (application.is_own && !has_one && !HasTask(op_.spec)) {
+    if (application.is_own && !has_one && !op_.policy.runs_task) {
       Refuse(absl::StrCat("node ", node_, " has no instance", ExplainMissingInstances(*dc_, *resource_)));
     }
-    if (application.is_own && op_.spec.scenario() == v1::SCENARIO_UNIT_KILL) JudgeMainProcess();
+    if (application.is_own && TraitsOf(op_.spec).kills_main_process) JudgeMainProcess();
     for (const std::string& name : started) {
       if (!MayBeOut(name)) JudgeReady(name);
     }
     // Who has none there loses none.
-    if ((!application.is_own || HasTask(op_.spec)) && !has_one) return;
+    if ((!application.is_own || op_.policy.runs_task) && !has_one) return;
     const int serving = std::ssize(CountPeers(view_, *resource_, {out_, since_}).healthy);
     if (serving < application.min_serving) {
       Wait(absl::StrCat("other instances", of, " that answer HTTP: ", serving, ", required by ",
@@ -274,7 +273,7 @@ class Gate : private GateParts {
     }
     const v1::QuarantinedNode* const quarantine = FindQuarantine(view_, name, resource_->name());
     // A person may take the node out to repair it.
-    if (quarantine != nullptr && (name != node_ || (!IsByHand(op_.spec) && !IsBeforeAct()))) {
+    if (quarantine != nullptr && (name != node_ || (!op_.policy.leaves_node_out && !IsBeforeAct()))) {
       WaitOnce(DescribeQuarantine(*quarantine));
     }
     for (const ServerRef& server : servers) {
@@ -345,7 +344,7 @@ std::string VotesProblem(const v1::ClusterFact& fact, bool accepts_no_fencing) {
 
 std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView& view, const std::string& node,
                                    GateScope scope, absl::Time since, absl::Time now) {
-  if (Mends(operation, node)) return JudgeMendingGate(operation, view, node, scope, since, now);
+  if (IsNodeUnderRepair(operation, node)) return JudgeRepairGate(operation, view, node, scope, since, now);
   return Gate(operation, view, node, scope, since, now).Judge();
 }
 

@@ -58,9 +58,9 @@ class GateParts {
   bool HoldsOutAlong(const v1::CibEntryFact& entry) const;
 };
 
-// The gate of an operation that mends its nodes (mending.h).
-std::vector<GateProblem> JudgeMendingGate(const Operation& operation, const ClusterView& view, const std::string& node,
-                                          GateScope scope, absl::Time since, absl::Time now);
+// The gate of an operation that mends its nodes (repair/repair.h).
+std::vector<GateProblem> JudgeRepairGate(const Operation& operation, const ClusterView& view, const std::string& node,
+                                         GateScope scope, absl::Time since, absl::Time now);
 
 }  // namespace jettyfleet
 

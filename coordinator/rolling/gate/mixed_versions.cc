@@ -4,7 +4,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/pacemaker_versions.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -26,15 +26,15 @@ bool HasUpdatedSameVersion(const Operation& operation, const v1::ClusterFact& cl
 
 std::string WhyNodeCouldNotRejoin(const Operation& operation, const v1::ClusterFact& cluster, const std::string& node) {
   const v1::DrillSpec& spec = operation.spec;
-  const ScenarioTraits traits = TraitsOf(spec);
-  if ((!traits.leaves_cluster && !traits.may_fence) || !IsLastOfOldestVersion(cluster, node)) return "";
+  if (!operation.policy.node_may_leave_cluster() || !IsLastOfOldestVersion(cluster, node)) return "";
   const bool is_named_by_person = spec.schedule().empty() && spec.nodes_size() == 1;
-  if (HasTask(spec) && (is_named_by_person || HasUpdatedSameVersion(operation, cluster))) return "";
-  return absl::StrCat(node,
-                      " is the last node with the older Pacemaker, and would be unable to rejoin the cluster; upgrade "
-                      "this node first: ",
-                      "take it out for the upgrade with 'jettyfleet node out ", node, " --for TIME --why TEXT'",
-                      HasTask(spec) ? absl::StrCat(", or use --node ", node, " if this task updates Pacemaker") : "");
+  if (operation.policy.runs_task && (is_named_by_person || HasUpdatedSameVersion(operation, cluster))) return "";
+  return absl::StrCat(
+      node,
+      " is the last node with the older Pacemaker, and would be unable to rejoin the cluster; upgrade "
+      "this node first: ",
+      "take it out for the upgrade with 'jettyfleet node out ", node, " --for TIME --why TEXT'",
+      operation.policy.runs_task ? absl::StrCat(", or use --node ", node, " if this task updates Pacemaker") : "");
 }
 
 }  // namespace jettyfleet

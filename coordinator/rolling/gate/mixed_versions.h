@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {

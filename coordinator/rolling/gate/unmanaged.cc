@@ -6,14 +6,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
 
 std::set<std::string> NodesThatLeave(const Operation& operation, const std::string& node) {
   std::set<std::string> nodes = {node};
-  if (!HasTask(operation.spec) || operation.Touched()) return nodes;
+  if (!operation.policy.runs_task || operation.Touched()) return nodes;
   for (const std::string& other : operation.nodes) {
     const IssuedAction* const plan = operation.LastAttempt(PurposeOn(operation, other, "plan"));
     if (plan == nullptr || NodeHasToLeave(operation.spec.rollout().task(), plan->result.task_plan()))
@@ -64,7 +64,7 @@ const v1::OrderFact* OrderHeldBack(const v1::ClusterFact& cluster, const v1::Cib
   return nullptr;
 }
 
-std::string UnmanagedProblem(const v1::DrillSpec& spec, const v1::ClusterFact& cluster, const v1::CibFact& cib,
+std::string UnmanagedProblem(const Operation& operation, const v1::ClusterFact& cluster, const v1::CibFact& cib,
                              const v1::InstanceFact& instance, const std::string& node) {
   const std::string primitive = PrimitiveOf(instance.resource());
   if (instance.blocked()) {
@@ -80,8 +80,8 @@ std::string UnmanagedProblem(const v1::DrillSpec& spec, const v1::ClusterFact& c
     return absl::StrCat(what, "Pacemaker cannot stop ", order->first(), ", because of order constraint ", order->id(),
                         advice);
   }
-  const bool runs_program = HasTask(spec) && !IsByHand(spec);
-  if (runs_program && spec.rollout().task().reboot() == v1::REBOOT_POLICY_NEVER) return "";
+  const bool runs_program = operation.policy.runs_task && !operation.policy.leaves_node_out;
+  if (runs_program && operation.spec.rollout().task().reboot() == v1::REBOOT_POLICY_NEVER) return "";
   return absl::StrCat(what, "the resource would go down with the node, and Pacemaker would not start it again", advice,
                       runs_program ? ", or use --reboot never" : "");
 }
@@ -92,16 +92,15 @@ std::vector<std::string> UnmanagedProblems(const Operation& operation, const v1:
                                            const v1::HostReport& dc, const std::string& node) {
   const v1::ClusterFact& cluster = dc.cluster();
   std::vector<std::string> problems;
-  const ScenarioTraits traits = TraitsOf(operation.spec);
   // In maintenance mode every resource is unmanaged, and the gate names that cause instead.
-  if ((!traits.leaves_cluster && !traits.may_fence) || cluster.maintenance_mode()) return problems;
+  if (!operation.policy.node_may_leave_cluster() || cluster.maintenance_mode()) return problems;
   const std::set<std::string> leaving = NodesThatLeave(operation, node);
   for (const v1::InstanceFact& instance : cluster.instances()) {
     const bool stays = instance.active() && (!instance.managed() || instance.blocked());
     if (!stays || absl::StartsWith(instance.agent(), "stonith:") || IsDescribed(description, instance)) continue;
     for (const std::string& host : instance.nodes()) {
       if (!leaving.contains(host)) continue;
-      std::string problem = UnmanagedProblem(operation.spec, cluster, dc.cib(), instance, host);
+      std::string problem = UnmanagedProblem(operation, cluster, dc.cib(), instance, host);
       if (!problem.empty()) problems.push_back(std::move(problem));
     }
   }

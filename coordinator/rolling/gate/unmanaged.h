@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {

@@ -14,12 +14,12 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/limits/time_limits.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/leftover_survey.h"
 #include "coordinator/rolling/prediction/surprises.h"
 #include "coordinator/rolling/rollout/kept_out.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -27,7 +27,7 @@ namespace {
 // Returns the resources in the cluster description that the operation neither moves nor stops.
 std::set<std::string> UntouchedResources(const Operation& operation, const ClusterView& view) {
   std::set<std::string> untouched;
-  if (TakesWholeNodes(operation.spec)) return untouched;
+  if (operation.policy.empties_node) return untouched;
   for (const v1::ResourceDescription& resource : view.description.resources()) {
     const std::string& name = resource.name();
     if (name != operation.spec.resource() && !operation.others.contains(name)) untouched.insert(name);

@@ -9,9 +9,9 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/return_wait.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/node/return_wait.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {

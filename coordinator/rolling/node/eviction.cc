@@ -11,8 +11,8 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/gate_check.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {

@@ -7,8 +7,8 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -53,7 +53,7 @@ StepResult ClearFailuresOfPrimitive(const NodeRun& run, const std::string& primi
   action.mutable_cleanup_resource()->set_node(run.node);
   // A repair cleans up even during a Pacemaker transition, because failing instances may keep the cluster from ever
   // becoming idle.
-  action.set_also_in_transition(Mends(context->op));
+  action.set_also_in_transition(IncludesRepairs(context->op));
   return context->Send(dc.host, run.node, purpose, action, kCibActionTimeout);
 }
 
@@ -82,12 +82,12 @@ StepResult ClearFailures(const NodeRun& run, const std::vector<const v1::Failure
 }
 
 StepResult ClearFaultFailures(const NodeRun& run, StepContext* context) {
-  const ScenarioTraits traits = TraitsOf(context->op.spec);
-  if ((!traits.leaves_failure && !traits.may_fence) || !context->op.Touched(run.node)) return StepResult::Done();
+  const Policy& policy = context->op.policy;
+  if ((!policy.crashes_instance && !policy.may_fence) || !context->op.Touched(run.node)) return StepResult::Done();
   if (context->resource == nullptr || context->dc == nullptr) return StepResult::Waiting("a DC with quorum");
   // The precheck refuses a node that has failed actions, so the drill's fault has caused all that the node has now.
   const std::vector<const v1::FailureFact*> failures =
-      OurFailures(context->op.spec, context->dc->report.cluster(), *context->resource, run.node);
+      OurFailures(context->op.policy, context->dc->report.cluster(), *context->resource, run.node);
   if (failures.empty() && PrimitivesWithCleanupSent(run, context->op).empty()) {
     // "No failures" is believed only from a DC report that was made after the node's recovery; an older one may not
     // show them yet.

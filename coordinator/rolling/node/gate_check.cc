@@ -9,11 +9,11 @@
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/alerts/alert_steps.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/unverified_release.h"
-#include "coordinator/rolling/rollout/release_content.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -21,15 +21,14 @@ namespace {
 // Returns true if a new release is being deployed while other nodes serve. If nodes shared the release's directory, the
 // switch would change those nodes too.
 bool MayReleaseAffectServingNodes(const StepContext& context) {
-  const v1::DrillSpec& spec = context.op.spec;
-  return ChangesArchive(spec) && spec.rollout().rolls_back().empty() && AnyPeerTakesClients(context);
+  return context.op.policy.release == Policy::Release::kNew && AnyPeerTakesClients(context);
 }
 
 // Adds the reasons to keep a node in service that do not come from the cluster's state: firing alerts, and directories
 // that nodes wrongly share.
 void AddAlertAndSharedDirectoryProblems(const NodeRun& run, const StepContext& context,
                                         std::vector<GateProblem>* problems) {
-  const bool is_repair = Mends(context.op, run.node);
+  const bool is_repair = IsNodeUnderRepair(context.op, run.node);
   // A repair does not wait for alerts, because it may be what ends them.
   const std::string firing = is_repair ? "" : FiringAlertsProblem(context);
   if (!firing.empty()) problems->push_back({firing, GateProblem::kSettles});
@@ -37,7 +36,7 @@ void AddAlertAndSharedDirectoryProblems(const NodeRun& run, const StepContext& c
   const std::optional<std::string>& shared = context.input.shared_directory;
   if (!shared.has_value()) {
     problems->push_back({"agents have not yet reported whether nodes share a directory", GateProblem::kSettles});
-  } else if (!shared->empty() && !IsByHand(context.op.spec)) {
+  } else if (!shared->empty() && !context.op.policy.leaves_node_out) {
     // A shared directory does not block `node out`, because work on the hardware cannot wait until it has been
     // separated.
     problems->push_back({*shared, GateProblem::kFirm});

@@ -3,7 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_NODE_KEEP_OUT_H_
 
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 

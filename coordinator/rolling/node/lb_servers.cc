@@ -10,9 +10,9 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -37,8 +37,9 @@ std::string LeaseIdFor(const HeldServer& server, const Operation& operation, con
   }
   const std::string& undone = operation.spec.rollout().rolls_back();
   const v1::LeaseFact* const held = server.Lease(kServerLease);
-  const bool is_inherited = held != nullptr && (MayMend(operation.spec) || IsByHand(operation.spec)) &&
-                            (held->operation_id() == undone || QuarantineOfLease(view, server.host, *held) != nullptr);
+  const bool is_inherited =
+      held != nullptr && (operation.policy.repairs != Policy::Repairs::kNoNode || operation.policy.leaves_node_out) &&
+      (held->operation_id() == undone || QuarantineOfLease(view, server.host, *held) != nullptr);
   if (is_inherited) return held->id();
   if (const v1::QuarantinedNode* const quarantine = FindQuarantine(view, server.node, server.resource->name())) {
     return QuarantineLeaseId(quarantine->operation_id(), view, server);
@@ -52,7 +53,7 @@ LbDrain BuildLbDrain(const Operation& operation, const ClusterView& view, const 
   LbDrain drain{.node = run.node,
                 .purpose_prefix = absl::StrCat(operation.id, "/", run.node),
                 .lease = FromProto(operation.spec.lease()),
-                .ends_with_coordinator = EndsInSilence(operation.spec) && !operation.is_stopped()};
+                .ends_with_coordinator = operation.policy.leases_end_with_coordinator && !operation.is_stopped()};
   for (HeldServer& server : ServersToHold(operation, view, run)) {
     const int index = server.index;
     const bool is_foreign = IsHeldByOthers(operation, view, server);

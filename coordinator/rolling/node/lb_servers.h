@@ -6,7 +6,7 @@
 
 #include "coordinator/fleet/view.h"
 #include "coordinator/hold/lb_drain.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 

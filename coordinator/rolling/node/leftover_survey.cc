@@ -4,7 +4,7 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/audit/audit.h"
-#include "coordinator/rolling/timing.h"
+#include "coordinator/rolling/model/timing.h"
 
 namespace jettyfleet {
 namespace {

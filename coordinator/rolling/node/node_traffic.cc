@@ -13,7 +13,7 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -100,8 +100,7 @@ StepResult AwaitRequests(const NodeRun& run, const Application& application, abs
     if (context->now >= since + kGatePoll) context->Traffic(TrafficCommand::kNewVisitors);
     return StepResult::Waiting("the node to get requests again");
   }
-  // A rollback goes on, because stopping half-way would leave two releases in service.
-  if (!context->op.spec.rollout().rolls_back().empty()) return StepResult::Done();
+  if (context->op.policy.tolerates_timeouts) return StepResult::Done();
   if (!arrivals.has_value()) {
     return RoutingFailure(context->op,
                           absl::StrCat("the agent of ", node, " does not report whether ", resource,

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 

@@ -7,7 +7,7 @@
 #include "absl/strings/match.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/return_wait.h"
+#include "coordinator/rolling/node/return_wait.h"
 
 namespace jettyfleet {
 namespace {
@@ -100,7 +100,7 @@ StepResult RecordApplicationReturn(const NodeRun& run, const Application& other,
 }  // namespace
 
 StepResult AwaitOtherApplicationsStop(const NodeRun& run, absl::Time since, StepContext* context) {
-  if (!TakesWholeNodes(context->op.spec)) return StepResult::Done();
+  if (!context->op.policy.empties_node) return StepResult::Done();
   const HostView* const host = ConnectedNode(context->view, run.node);
   if (context->dc == nullptr || host == nullptr || context->dc->fresh.cluster < since || host->fresh.units < since) {
     return StepResult::Waiting("reports from the DC and from the node");
@@ -121,7 +121,7 @@ StepResult AwaitOtherApplicationsStop(const NodeRun& run, absl::Time since, Step
 
 StepResult RecordOtherApplicationsReturn(const NodeRun& run, absl::Time since, StepContext* context) {
   StepResult all = StepResult::Done();
-  if (!TakesWholeNodes(context->op.spec) || context->dc == nullptr) return all;
+  if (!context->op.policy.empties_node || context->dc == nullptr) return all;
   if (context->dc->fresh.cluster >= since) all.Merge(RecordMovesOfUndescribedResources(run, context));
   for (const Application& other : OtherApplicationsOn(run, *context)) {
     if (!ServesAgain(run, other)) all.Merge(RecordApplicationReturn(run, other, since, context));

@@ -8,8 +8,8 @@
 
 #include "absl/time/time.h"
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
+#include "coordinator/rolling/model/applications.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {

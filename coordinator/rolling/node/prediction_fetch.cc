@@ -8,9 +8,9 @@
 #include "absl/algorithm/container.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/plan/remedy.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/prediction/predicted_harm.h"
 #include "coordinator/rolling/prediction/prediction.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -32,7 +32,8 @@ StepResult TryRemediesThenRecordPrediction(const NodeRun& run, const IssuedActio
     if (!trial->ended) return StepResult::Waiting("the trial of a remedy");
     *predicted.add_trials() = ReadTrial(trial->action.predict_transition().remedy(), trial->result);
   }
-  const std::optional<v1::Remedy> next = NextRemedyToTry(operation.spec, context->view, predicted, operation.Touched());
+  const std::optional<v1::Remedy> next =
+      NextRemedyToTry(operation.spec, operation.policy, context->view, predicted, operation.Touched());
   if (!next.has_value() || context->dc == nullptr) return context->RecordPrediction(run.node, predicted);
   v1::Action action;
   *action.mutable_predict_transition() = request.action.predict_transition();
@@ -67,7 +68,7 @@ StepResult RequestPrediction(const std::string& node, StepContext* context) {
   if (is_any_pending) return StepResult::Waiting("Pacemaker's prediction");
   if (context->resource == nullptr || context->dc == nullptr) return StepResult::Done();
   const std::optional<v1::PredictTransition> request =
-      PredictionRequest(operation.spec, context->dc->report.cluster(), *context->resource, node);
+      PredictionRequest(operation.policy, context->dc->report.cluster(), *context->resource, node);
   if (!request.has_value()) return StepResult::Done();
   v1::Action action;
   *action.mutable_predict_transition() = *request;

@@ -7,11 +7,11 @@
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/fault/node_loss.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/other_applications.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -26,7 +26,7 @@ absl::Time OldestReportTimeForRecovery(const NodeRun& run, const StepContext& co
 
 // Returns true if the drill stops or kills the unit behind Pacemaker's back. Pacemaker then keeps reporting a started
 // instance and an idle cluster until its monitor fails.
-bool DoesDrillCrashInstance(const StepContext& context) { return TraitsOf(context.op.spec).leaves_failure; }
+bool DoesDrillCrashInstance(const StepContext& context) { return context.op.policy.crashes_instance; }
 
 bool IsUnitActive(const NodeRun& run, absl::Time since, const StepContext& context) {
   const HostView* const host = ConnectedNode(context.view, run.node);
@@ -130,9 +130,10 @@ bool ExpectsInstanceBack(const NodeRun& run, const StepContext& context) {
 }
 
 bool RestartsInPlace(const Operation& operation, const v1::ClusterFact& fact) {
-  if (operation.spec.has_rollout()) return operation.spec.rollout().restart_only();
-  return operation.spec.scenario() == v1::SCENARIO_EVICT &&
-         operation.instance_nodes.size() == static_cast<std::size_t>(fact.nodes_size());
+  const Policy::RestartInPlace rule = operation.policy.restart_in_place;
+  const bool has_spare_nodes = std::ssize(operation.instance_nodes) != fact.nodes_size();
+  return rule == Policy::RestartInPlace::kAlways ||
+         (rule == Policy::RestartInPlace::kWithoutSpareNodes && !has_spare_nodes);
 }
 
 absl::Time OldestReportTimeForServingCount(const NodeRun& run, const StepContext& context) {

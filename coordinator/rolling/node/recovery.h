@@ -5,7 +5,7 @@
 
 #include "absl/time/time.h"
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {

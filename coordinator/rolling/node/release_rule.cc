@@ -9,8 +9,9 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/release_parts.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/releases.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -25,8 +26,7 @@ bool CibShowsRuleUpdateForReleasePart(const HostView& dc, const v1::MarkReleases
 }
 
 bool CibShowsReleaseRuleUpdate(const HostView& dc, const v1::MarkReleases& marks) {
-  return CibShowsRuleUpdateForReleasePart(dc, marks) &&
-         absl::c_all_of(marks.also(),
+  return absl::c_all_of(PartsOf(marks),
                         [&dc](const v1::MarkReleases& part) { return CibShowsRuleUpdateForReleasePart(dc, part); });
 }
 

@@ -10,10 +10,10 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/recovery.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -49,7 +49,7 @@ std::vector<Lease> ServerLeasesOf(const NodeRun& run, const Application& applica
 // instance, which is marked down already.
 bool NeedsHealthCheckBeforeClients(const Lease& lease, const StepContext& context) {
   const Operation& operation = context.op;
-  if (operation.stop.has_value() || IsByHand(operation.spec)) return false;
+  if (operation.stop.has_value() || operation.policy.leaves_node_out) return false;
   const v1::LoadBalancerDescription* const balancer = LoadBalancerOfLease(lease, context.view);
   const bool is_own = balancer == nullptr || balancer->resource() == operation.spec.resource();
   return absl::c_none_of(operation.visits, [&](const NodeRun& run) {
@@ -134,7 +134,7 @@ StepResult AwaitServersUp(const NodeRun& run, const Application& application, co
 }
 
 bool WillServeOnNode(const NodeRun& run, const Application& application, const StepContext& context) {
-  if (IsByHand(context.op.spec)) return false;
+  if (context.op.policy.leaves_node_out) return false;
   return application.is_own ? ExpectsInstanceBack(run, context) : SeenOf(run, application).instance_went_to.empty();
 }
 

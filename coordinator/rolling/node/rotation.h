@@ -3,8 +3,8 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_NODE_ROTATION_H_
 
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
+#include "coordinator/rolling/model/applications.h"
 
 namespace jettyfleet {
 

@@ -5,8 +5,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/spec.h"
-#include "coordinator/rolling/timing.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 
 namespace jettyfleet {
 namespace {

@@ -7,7 +7,7 @@
 #include "coordinator/fleet/peers.h"
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/absence.h"
+#include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"

@@ -8,7 +8,7 @@
 #include "coordinator/hold/lb_drain.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 

@@ -12,12 +12,12 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/plan/remedy.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/audit/audit.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/prediction/harm_remedies.h"
 #include "coordinator/rolling/prediction/leaving_addresses.h"
 #include "coordinator/rolling/prediction/prediction.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -53,9 +53,11 @@ std::set<std::string> NodesAfterTransition(const Transition& transition, const s
 
 class HarmFinder {
  public:
-  HarmFinder(const v1::DrillSpec& spec, const ClusterView& view, const v1::ClusterFact& fact, const v1::CibFact& cib,
-             const v1::ResourceDescription& resource, const Transition& predicted, bool has_begun)
+  HarmFinder(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view, const v1::ClusterFact& fact,
+             const v1::CibFact& cib, const v1::ResourceDescription& resource, const Transition& predicted,
+             bool has_begun)
       : spec_(spec),
+        policy_(policy),
         view_(view),
         fact_(fact),
         cib_(cib),
@@ -81,7 +83,7 @@ class HarmFinder {
     if (harm.empty()) harm = FindStopsOnOtherNodes(predicted_, before_, absl::StrCat("when ", node_, " is taken out"));
     if (harm.empty()) harm = FindBlockedStopAndProposeRemedies();
     if (harm.empty()) harm = FindVirtualIpWithNowhereToRun();
-    if (harm.empty() && TraitsOf(spec_).leaves_failure) harm = FindMissingRestartAfterCrash();
+    if (harm.empty() && policy_.crashes_instance) harm = FindMissingRestartAfterCrash();
     if (!harm.empty() || !predicted_.has_on_return()) return harm;
     const Transition& on_return = predicted_.on_return();
     if (!on_return.error().empty()) {
@@ -91,7 +93,7 @@ class HarmFinder {
     if (harm.empty())
       harm = FindStopsOnOtherNodes(on_return, InstancesToKeepRunning(), absl::StrCat("when ", node_, " comes back"));
     if (harm.empty()) harm = FindInstanceWithoutLbServer(on_return);
-    return harm.empty() && !MayRecoverInPlace(spec_) ? FindInstanceThatWouldNotReturn(on_return) : harm;
+    return harm.empty() && !MayRecoverInPlace(spec_, policy_) ? FindInstanceThatWouldNotReturn(on_return) : harm;
   }
 
   // These two getters are valid after FindHarm. They return the possible remedies, and the advice to give if none
@@ -104,7 +106,7 @@ class HarmFinder {
 
   std::string FindUnplannedFencing(const Transition& transition) const {
     for (const v1::PredictedOperation& operation : transition.operations()) {
-      if (operation.task() != "fence" || (TraitsOf(spec_).may_fence && operation.node() == node_)) continue;
+      if (operation.task() != "fence" || (policy_.may_fence && operation.node() == node_)) continue;
       return absl::StrCat("Pacemaker would fence ", operation.node());
     }
     return "";
@@ -174,7 +176,7 @@ class HarmFinder {
   // Describes resources that Pacemaker could not stop on the node, or returns "". The usual cause is an unmanaged
   // resource that depends on them, so it proposes to manage those again.
   std::string FindBlockedStopAndProposeRemedies() {
-    if (TraitsOf(spec_).without_warning) return "";
+    if (policy_.injects_fault) return "";
     std::set<std::string> staying;
     std::set<std::string> unmanaged_here;
     std::set<std::string> unmanaged_anywhere;
@@ -185,7 +187,7 @@ class HarmFinder {
       if (!instance.managed()) {
         unmanaged_anywhere.insert(primitive);
         if (is_here) unmanaged_here.insert(primitive);
-      } else if (is_here && (TakesWholeNodes(spec_) || primitive == own_primitive_) &&
+      } else if (is_here && (policy_.empties_node || primitive == own_primitive_) &&
                  NodesAfterTransition(predicted_, primitive).contains(node_)) {
         staying.insert(primitive);
       }
@@ -285,7 +287,7 @@ class HarmFinder {
   std::string FindInstanceThatWouldNotReturn(const Transition& on_return) const {
     std::set<std::string> waited_for = {own_primitive_};
     for (const v1::PredictedPlacement& placement : on_return.placements()) {
-      if (TakesWholeNodes(spec_) && described_primitives_.contains(placement.resource()))
+      if (policy_.empties_node && described_primitives_.contains(placement.resource()))
         waited_for.insert(placement.resource());
     }
     for (const std::string& primitive : waited_for) {
@@ -305,6 +307,7 @@ class HarmFinder {
   }
 
   const v1::DrillSpec& spec_;
+  const Policy& policy_;
   const ClusterView& view_;
   const v1::ClusterFact& fact_;
   const v1::CibFact& cib_;
@@ -324,17 +327,17 @@ struct Objection {
   std::optional<v1::Remedy> untried;
 };
 
-Objection DescribeHarmWithAdvice(const v1::DrillSpec& spec, const ClusterView& view, const Transition& predicted,
-                                 bool has_begun) {
+Objection DescribeHarmWithAdvice(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view,
+                                 const Transition& predicted, bool has_begun) {
   const HostView* const dc = DcView(view);
   const v1::ResourceDescription* const resource = FindResource(view, spec.resource());
-  if (dc == nullptr || resource == nullptr || !spec.rollout().rolls_back().empty()) return {};
-  HarmFinder harm(spec, view, dc->report.cluster(), dc->report.cib(), *resource, predicted, has_begun);
+  if (dc == nullptr || resource == nullptr || !policy.refuses_predicted_harm) return {};
+  HarmFinder harm(spec, policy, view, dc->report.cluster(), dc->report.cib(), *resource, predicted, has_begun);
   std::string text = harm.FindHarm();
   const RemedyChoice choice =
       ChooseRemedy(harm.candidates(), predicted.trials(), view, [&](const v1::RemedyTrial& trial) {
         const Transition after = PredictionAfterRemedy(trial, predicted.node());
-        HarmFinder remaining(spec, view, dc->report.cluster(), dc->report.cib(), *resource, after, has_begun);
+        HarmFinder remaining(spec, policy, view, dc->report.cluster(), dc->report.cib(), *resource, after, has_begun);
         return remaining.FindHarm().empty() ? RemedyEffect::kResolved : RemedyEffect::kNone;
       });
   if (!choice.explanation.empty()) absl::StrAppend(&text, "; ", choice.explanation);
@@ -350,17 +353,17 @@ Objection DescribeHarmWithAdvice(const v1::DrillSpec& spec, const ClusterView& v
 
 }  // namespace
 
-std::string PredictedHarm(const v1::DrillSpec& spec, const ClusterView& view, const Transition& predicted,
-                          bool has_begun) {
-  return DescribeHarmWithAdvice(spec, view, predicted, has_begun).text;
+std::string PredictedHarm(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view,
+                          const Transition& predicted, bool has_begun) {
+  return DescribeHarmWithAdvice(spec, policy, view, predicted, has_begun).text;
 }
 
-std::optional<v1::Remedy> NextRemedyToTry(const v1::DrillSpec& spec, const ClusterView& view,
+std::optional<v1::Remedy> NextRemedyToTry(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view,
                                           const Transition& predicted, bool has_begun) {
   const auto& trials = predicted.trials();
   // No more remedies are simulated after kMaxTrials, or once the agent has failed to simulate one.
   if (trials.size() >= kMaxTrials || (!trials.empty() && !trials.rbegin()->error().empty())) return std::nullopt;
-  return DescribeHarmWithAdvice(spec, view, predicted, has_begun).untried;
+  return DescribeHarmWithAdvice(spec, policy, view, predicted, has_begun).untried;
 }
 
 }  // namespace jettyfleet

@@ -6,6 +6,7 @@
 #include <string>
 
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/policy.h"
 #include "proto/audit.pb.h"
 #include "proto/operation.pb.h"
 
@@ -17,12 +18,12 @@ namespace jettyfleet {
 //
 // `view` shows the cluster before the node leaves. `has_begun` says that other nodes have been changed already, in
 // which case a resource without clients may move.
-std::string PredictedHarm(const v1::DrillSpec& spec, const ClusterView& view, const v1::PredictedTransition& predicted,
-                          bool has_begun);
+std::string PredictedHarm(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view,
+                          const v1::PredictedTransition& predicted, bool has_begun);
 
 // Returns the next remedy to simulate on a copy of the CIB, or nullopt if none is left to try. PredictedHarm recommends
 // a pcs command only after such a trial has shown that it stops nothing and prevents the harm.
-std::optional<v1::Remedy> NextRemedyToTry(const v1::DrillSpec& spec, const ClusterView& view,
+std::optional<v1::Remedy> NextRemedyToTry(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view,
                                           const v1::PredictedTransition& predicted, bool has_begun);
 
 }  // namespace jettyfleet

@@ -3,27 +3,16 @@
 #include <vector>
 
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
 
-v1::PredictTransition::Cause EventToSimulate(const v1::DrillSpec& spec) {
-  switch (spec.scenario()) {
-    case v1::SCENARIO_ROLLOUT:
-      return HasTask(spec) ? v1::PredictTransition::CAUSE_STANDBY : v1::PredictTransition::CAUSE_EVICTED;
-    case v1::SCENARIO_EVICT:
-    case v1::SCENARIO_SLOW_STOP:
-      return v1::PredictTransition::CAUSE_EVICTED;
-    case v1::SCENARIO_STANDBY:
-      return v1::PredictTransition::CAUSE_STANDBY;
-    case v1::SCENARIO_UNIT_STOP:
-    case v1::SCENARIO_UNIT_KILL:
-      return v1::PredictTransition::CAUSE_MONITOR_FAILS;
-    default:
-      return TraitsOf(spec).may_fence ? v1::PredictTransition::CAUSE_NODE_LOST
-                                      : v1::PredictTransition::CAUSE_UNSPECIFIED;
-  }
+v1::PredictTransition::Cause EventToSimulate(const Policy& policy) {
+  if (policy.may_fence) return v1::PredictTransition::CAUSE_NODE_LOST;
+  if (policy.crashes_instance) return v1::PredictTransition::CAUSE_MONITOR_FAILS;
+  if (policy.injects_fault) return v1::PredictTransition::CAUSE_UNSPECIFIED;
+  return policy.empties_node ? v1::PredictTransition::CAUSE_STANDBY : v1::PredictTransition::CAUSE_EVICTED;
 }
 
 v1::PredictedTransition FailedPrediction(const std::string& why) {
@@ -42,11 +31,11 @@ v1::PredictedTransition ToPredictedTransition(const v1::Prediction& prediction) 
 
 }  // namespace
 
-std::optional<v1::PredictTransition> PredictionRequest(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+std::optional<v1::PredictTransition> PredictionRequest(const Policy& policy, const v1::ClusterFact& fact,
                                                        const v1::ResourceDescription& resource,
                                                        const std::string& node) {
   v1::PredictTransition request;
-  request.set_cause(EventToSimulate(spec));
+  request.set_cause(EventToSimulate(policy));
   request.set_node(node);
   request.set_and_return(true);
   switch (request.cause()) {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 
+#include "coordinator/rolling/model/policy.h"
 #include "proto/action.pb.h"
 #include "proto/audit.pb.h"
 #include "proto/description.pb.h"
@@ -15,7 +16,7 @@ namespace jettyfleet {
 
 // Returns the request to simulate the operation's effect on `node`, or nullopt if Pacemaker would notice nothing, as
 // with a frozen unit. A killed cluster daemon is simulated as its worse outcome, a fencing.
-std::optional<v1::PredictTransition> PredictionRequest(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+std::optional<v1::PredictTransition> PredictionRequest(const Policy& policy, const v1::ClusterFact& fact,
                                                        const v1::ResourceDescription& resource,
                                                        const std::string& node);
 

@@ -5,8 +5,8 @@
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/audit/audit.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/prediction/prediction.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -75,7 +75,7 @@ std::set<std::string> ResourcesMovedByGroup(const NodeRun& run, const Operation&
 
 std::vector<v1::Surprise> FindDeviationsFromPrediction(const NodeRun& run, const StepContext& context) {
   const bool has_prediction = run.predicted.has_value() && run.predicted->error().empty();
-  if (!has_prediction || MayRecoverInPlace(context.op.spec)) return {};
+  if (!has_prediction || MayRecoverInPlace(context.op.spec, context.op.policy)) return {};
   if (!run.audit_baseline.has_value() || context.resource == nullptr || context.dc == nullptr) return {};
   const v1::ClusterFact& fact = context.dc->report.cluster();
   const std::set<ResourcePlace> before = ResourceLocationsInBaseline(*run.audit_baseline);
@@ -92,7 +92,7 @@ std::vector<v1::Surprise> FindDeviationsFromPrediction(const NodeRun& run, const
   if (run.HasReached(v1::NODE_STEP_LEAVE) && after.contains(own)) {
     // The target instance has stopped and runs on its node again. After a crash, that is the predicted restart.
     // Otherwise the instance is treated as stopped, because only its stop is compared with the prediction.
-    if (TraitsOf(context.op.spec).leaves_failure) {
+    if (context.op.policy.crashes_instance) {
       restarts.insert(own);
     } else {
       after.erase(own);

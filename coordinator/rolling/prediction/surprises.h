@@ -4,7 +4,7 @@
 
 #include <vector>
 
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 #include "proto/audit.pb.h"
 
 namespace jettyfleet {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "coordinator/hold/reach.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 

@@ -6,8 +6,8 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/absence.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/node/absence.h"
 
 namespace jettyfleet {
 namespace {
@@ -25,7 +25,7 @@ bool IsLeaseStillNeeded(const Lease& lease, const NodeRun& run, const StepContex
   // A server's lease keeps clients away until the step `undrain` ends it.
   if (run.step == v1::NODE_STEP_LB_READY && !lease.undos.empty()) return false;
   // A slow-stop drill's freeze of the unit is meant to expire, because the unit can finish stopping only then.
-  if (lease.on_node() && TraitsOf(context.op.spec).slows_stop) return false;
+  if (lease.on_node() && context.op.policy.slows_stop) return false;
   return !RanOutUnwatched(context.op, lease, context.view);
 }
 

@@ -3,7 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_NODE_DEADLINE_H_
 
 #include "coordinator/hold/step_result.h"
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

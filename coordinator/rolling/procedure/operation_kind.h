@@ -2,7 +2,6 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_OPERATION_KIND_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_OPERATION_KIND_H_
 
-#include "coordinator/rolling/operation.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {
@@ -20,6 +19,7 @@ enum class OperationKind {
   kRestart,
   kDeploy,
   kRollback,
+  kRollbackToFailedRelease,
   // This operation gives a node that missed a rollout the release that the others serve.
   kCatchUp,
   // This operation runs a maintenance task, such as `os-update`, on each node.

@@ -80,6 +80,7 @@ Procedure EvictDrill() {
   return {
       .kind = OperationKind::kEvictDrill,
       .name = "evict drill",
+      .policy = {.restart_in_place = Policy::RestartInPlace::kWithoutSpareNodes},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -104,6 +105,7 @@ Procedure StandbyDrill() {
   return {
       .kind = OperationKind::kStandbyDrill,
       .name = "standby drill",
+      .policy = {.empties_node = true},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -128,6 +130,7 @@ Procedure SlowStopDrill() {
   return {
       .kind = OperationKind::kSlowStopDrill,
       .name = "slow-stop drill",
+      .policy = {.slows_stop = true},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -152,6 +155,7 @@ Procedure CrashDrill() {
   return {
       .kind = OperationKind::kCrashDrill,
       .name = "crash drill",
+      .policy = {.injects_fault = true, .crashes_instance = true},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -174,6 +178,7 @@ Procedure FaultDrill() {
   return {
       .kind = OperationKind::kFaultDrill,
       .name = "fault drill",
+      .policy = {.injects_fault = true},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -196,6 +201,7 @@ Procedure NodeLossDrill() {
   return {
       .kind = OperationKind::kNodeLossDrill,
       .name = "node-loss drill",
+      .policy = {.injects_fault = true, .may_fence = true, .empties_node = true},
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -218,6 +224,14 @@ Procedure Restart() {
   return {
       .kind = OperationKind::kRestart,
       .name = "restart",
+      .policy = {
+          .skips_nodes_in_maintenance = true,
+          .restart_in_place = Policy::RestartInPlace::kAlways,
+          .repairs = Policy::Repairs::kBrokenNodes,
+          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .compares_traffic = true,
+          .outlasts_prometheus_outage = true,
+      },
       .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep},
       .per_node = {
           &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
@@ -257,6 +271,14 @@ Procedure Deployment() {
   return {
       .kind = OperationKind::kDeploy,
       .name = "deployment",
+      .policy = {
+          .skips_nodes_in_maintenance = true,
+          .release = Policy::Release::kNew,
+          .repairs = Policy::Repairs::kBrokenNodes,
+          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .compares_traffic = true,
+          .outlasts_prometheus_outage = true,
+      },
       .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep, &kStageReleaseStep, &kAllowReleaseStep},
       .per_node = {
           &kSkipUnreachableStep, &kRepairFirstStep, &kRestageTreesStep, &kPrecheckStep,
@@ -293,12 +315,26 @@ Procedure Deployment() {
   };
 }
 
-// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. Its
-// smoke test is due only on a node that gets a release that has failed before.
+// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. It has
+// no error budget and ignores alerts, because it is what ends them. Stopping half-way would leave two releases in
+// service, and losing the coordinator must not return the faulty one to clients.
 Procedure Rollback() {
   return {
       .kind = OperationKind::kRollback,
       .name = "rollback",
+      .policy = {
+          .nodes = Policy::Nodes::kAsGiven,
+          .skips_nodes_in_maintenance = true,
+          .release = Policy::Release::kPrevious,
+          .repairs = Policy::Repairs::kEveryNode,
+          .has_error_budget = false,
+          .watches_alerts = false,
+          .outlasts_prometheus_outage = true,
+          .refuses_predicted_harm = false,
+          .measures_baseline_early = false,
+          .leases_end_with_coordinator = false,
+          .tolerates_timeouts = true,
+      },
       .preparation = {&kPlanNodesStep, &kStageReleaseStep, &kAllowReleaseStep},
       .per_node = {
           &kSkipUnreachableStep, &kPrecheckStep,
@@ -321,12 +357,30 @@ Procedure Rollback() {
   };
 }
 
+// A rollback is checked like a deployment if the release that it restores has failed before.
+Procedure RollbackToFailedRelease() {
+  Procedure procedure = Rollback();
+  procedure.kind = OperationKind::kRollbackToFailedRelease;
+  procedure.name = "rollback to a failed release";
+  procedure.policy.smoke_tests = Policy::SmokeTests::kSuspectNodes;
+  procedure.policy.compares_traffic = true;
+  procedure.policy.watches_alerts = true;
+  return procedure;
+}
+
 // Brings a node that missed a rollout up to date. It needs no drain and no eviction, because the release rule in the
 // CIB already keeps Jetty off a node with an outdated release.
 Procedure CatchUp() {
   return {
       .kind = OperationKind::kCatchUp,
       .name = "catch-up",
+      .policy = {
+          .nodes = Policy::Nodes::kAsGiven,
+          .skips_nodes_in_maintenance = true,
+          .release = Policy::Release::kOfServingNodes,
+          .affects_clients = false,
+          .watches_alerts = false,
+      },
       .preparation = {&kPlanNodesStep, &kCompareWithServingStep, &kStageReleaseStep},
       .per_node = {
           &kAwaitHeldBackStep,
@@ -341,11 +395,22 @@ Procedure CatchUp() {
 // Runs a maintenance task on each node. `plan_tasks` asks all nodes up front whether the task can run, `check_task`
 // skips a node that has nothing to do, and `precheck` checks that the cluster can spare the node. The reboot, if one is
 // due, happens within `run_task`, which renews the node's leases meanwhile. `await_rejoin` matters only if no
-// instance came back to prove that the node is a member.
+// instance came back to prove that the node is a member. The test traffic begins late, because a task may turn out
+// to have nothing to do.
 Procedure PatchNight() {
   return {
       .kind = OperationKind::kPatch,
       .name = "patch night",
+      .policy = {
+          .nodes = Policy::Nodes::kAllMembers,
+          .skips_nodes_in_maintenance = true,
+          .empties_node = true,
+          .runs_task = true,
+          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .compares_traffic = true,
+          .outlasts_prometheus_outage = true,
+          .measures_baseline_early = false,
+      },
       .preparation = {&kPlanNodesStep, &kTrySmokeChecksStep, &kPlanTasksStep},
       .per_node = {
           &kCheckTaskStep, &kPrecheckStep,
@@ -373,6 +438,17 @@ Procedure ManualMaintenance() {
   return {
       .kind = OperationKind::kManualMaintenance,
       .name = "node out",
+      .policy = {
+          .nodes = Policy::Nodes::kAllMembers,
+          .skips_nodes_in_maintenance = true,
+          .empties_node = true,
+          .runs_task = true,
+          .leaves_node_out = true,
+          .watches_alerts = false,
+          .outlasts_prometheus_outage = true,
+          .measures_baseline_early = false,
+          .leases_end_with_coordinator = false,
+      },
       .preparation = {&kPlanNodesStep},
       .per_node = {
           &kPrecheckStep,
@@ -394,8 +470,9 @@ Procedure ManualMaintenance() {
 
 const std::vector<Procedure>& AllProcedures() {
   static const auto* const procedures = new std::vector<Procedure>{
-      EvictDrill(), StandbyDrill(), SlowStopDrill(), CrashDrill(), FaultDrill(), NodeLossDrill(),
-      Restart(),    Deployment(),   Rollback(),      CatchUp(),    PatchNight(), ManualMaintenance(),
+      EvictDrill(),    StandbyDrill(), SlowStopDrill(),     CrashDrill(), FaultDrill(),
+      NodeLossDrill(), Restart(),      Deployment(),        Rollback(),   RollbackToFailedRelease(),
+      CatchUp(),       PatchNight(),   ManualMaintenance(),
   };
   return *procedures;
 }
@@ -403,5 +480,7 @@ const std::vector<Procedure>& AllProcedures() {
 const Procedure& ProcedureOf(OperationKind kind) {
   return *absl::c_find_if(AllProcedures(), [kind](const Procedure& procedure) { return procedure.kind == kind; });
 }
+
+const Policy& PolicyOf(const v1::DrillSpec& spec) { return ProcedureOf(KindOf(spec)).policy; }
 
 }  // namespace jettyfleet

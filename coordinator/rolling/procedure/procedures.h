@@ -1,12 +1,13 @@
-// Declares the procedures: the lists of steps that each kind of operation consists of.
+// Declares the procedures: the policy and the lists of steps of each kind of operation.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_PROCEDURES_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_PROCEDURES_H_
 
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "coordinator/rolling/interface/step.h"
+#include "coordinator/rolling/model/policy.h"
 #include "coordinator/rolling/procedure/operation_kind.h"
-#include "coordinator/rolling/procedure/step.h"
 
 namespace jettyfleet {
 
@@ -15,6 +16,7 @@ using NodeSteps = std::vector<const Step*>;
 struct Procedure {
   OperationKind kind;
   absl::string_view name;
+  Policy policy;
   // These steps have to be done, under the cluster's lock, before any node is worked on. They are called again in later
   // decisions, and hold up all nodes whenever one is not done.
   std::vector<const OperationStep*> preparation;
@@ -35,6 +37,9 @@ struct Procedure {
 const std::vector<Procedure>& AllProcedures();
 
 const Procedure& ProcedureOf(OperationKind kind);
+
+// Returns the policy of the operation that `spec` asks for. A running operation has it as `Operation::policy`.
+const Policy& PolicyOf(const v1::DrillSpec& spec);
 
 }  // namespace jettyfleet
 

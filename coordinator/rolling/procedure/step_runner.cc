@@ -10,14 +10,14 @@
 #include "coordinator/rolling/abort/cleanup.h"
 #include "coordinator/rolling/abort/recover_lost_lease.h"
 #include "coordinator/rolling/abort/stop_conditions.h"
-#include "coordinator/rolling/gate/absence.h"
+#include "coordinator/rolling/model/traffic_window.h"
+#include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/unverified_release.h"
-#include "coordinator/rolling/operation_end.h"
 #include "coordinator/rolling/procedure/node_deadline.h"
+#include "coordinator/rolling/procedure/operation_end.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/procedure/transitions.h"
-#include "coordinator/rolling/report.h"
-#include "coordinator/rolling/traffic_window.h"
+#include "coordinator/rolling/report/report.h"
 
 namespace jettyfleet {
 namespace {
@@ -168,8 +168,7 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
 }
 
 const NodeSteps& StepRunner::StepsFor(const NodeRun& run) const {
-  const bool is_broken = run.health != v1::NODE_HEALTH_UNSPECIFIED && !procedure_.per_broken_node.empty();
-  return is_broken ? procedure_.per_broken_node : procedure_.per_node;
+  return run.was_broken() && !procedure_.per_broken_node.empty() ? procedure_.per_broken_node : procedure_.per_node;
 }
 
 absl::Span<const Step* const> StepRunner::CurrentSteps(const NodeRun& run) const {

@@ -9,8 +9,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/types/span.h"
 #include "coordinator/hold/step_result.h"
+#include "coordinator/rolling/interface/step.h"
 #include "coordinator/rolling/procedure/procedures.h"
-#include "coordinator/rolling/procedure/step.h"
 #include "proto/journal.pb.h"
 
 namespace jettyfleet {

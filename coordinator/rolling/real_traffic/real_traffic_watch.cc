@@ -10,11 +10,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -36,10 +36,10 @@ bool IsInLatestGroup(const Operation& operation, const std::string& node) {
 }
 
 // A restart or a patch night brings no release that could lack a page, but it does end sessions.
-bool FailsOn4xx(const v1::DrillSpec& spec, const ClusterView& view) {
-  const v1::ResourceDescription* const resource = FindResource(view, spec.resource());
+bool FailsOn4xx(const Operation& operation, const ClusterView& view) {
+  const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
   if (resource != nullptr && absl::c_linear_search(resource->report_only(), "4xx")) return false;
-  return ChangesArchive(spec) || spec.budget().has_client_errors();
+  return operation.policy.changes_release() || operation.spec.budget().has_client_errors();
 }
 
 struct NodeGroup {
@@ -63,11 +63,9 @@ v1::RealTrafficReport ReportWithoutCounts(const std::string& node) {
 
 }  // namespace
 
-bool ComparesRealTraffic(const v1::DrillSpec& spec) { return KindHasSmokeTest(spec); }
-
 void RealTrafficWatch::Update(const Operation& operation, const ClusterView& view, absl::Time now,
                               TrafficView* traffic) {
-  if (!ComparesRealTraffic(operation.spec)) return;
+  if (!operation.policy.compares_traffic) return;
   began_at_ = std::min(began_at_, now);
   AddReturnedNodes(operation, view);
   const std::optional<TrafficInterval> interval = meter_.Read(view, operation.spec.resource(), *traffic, now);
@@ -113,7 +111,7 @@ void RealTrafficWatch::AddReturnedNodes(const Operation& operation, const Cluste
         .site_while_out = is_release_trusted ? site_while_out_[run.node] : RealTraffic(),
         .slowness = std::max(1.0, slowness_[run.node]),
         .is_lost = run.Entered(v1::NODE_STEP_LB_READY) < began_at_};
-    comparisons_.emplace_back(run.node, operation.spec.budget(), before, FailsOn4xx(operation.spec, view));
+    comparisons_.emplace_back(run.node, operation.spec.budget(), before, FailsOn4xx(operation, view));
   }
 }
 

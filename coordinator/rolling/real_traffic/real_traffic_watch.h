@@ -10,16 +10,12 @@
 #include "absl/time/time.h"
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/real_traffic/node_comparison.h"
 #include "coordinator/rolling/real_traffic/traffic_meter.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {
-
-// Returns true for rollouts, restarts and patch nights. A rollback is not compared, because nothing could follow from
-// its verdict.
-bool ComparesRealTraffic(const v1::DrillSpec& spec);
 
 // Belongs to whoever runs the operation, on that thread. It has no clock and does no I/O. Its counts are not journaled,
 // so they begin again after the coordinator's restart, and the report says so.

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <numeric>
 
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/real_traffic/traffic_meter.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {

@@ -10,6 +10,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/peers.h"
+#include "coordinator/rolling/model/release_parts.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
 
@@ -61,13 +62,12 @@ void AddHeldBack(const ClusterView& view, const HostView& dc, const v1::Resource
       return other.node == node.name() && other.resource == resource.name();
     });
     if (known != nodes->end()) {
-      known->also.push_back({target, release});
+      known->parts.push_back({target, release});
       continue;
     }
     nodes->push_back({.node = node.name(),
                       .resource = resource.name(),
-                      .target = target,
-                      .sha256 = release,
+                      .parts = {{target, release}},
                       .has = ReleaseOfNode(*rule, node.name())});
   }
 }
@@ -98,13 +98,13 @@ v1::DrillSpec CatchUpSpec(const HeldBackNode& held_back) {
   spec.mutable_budget()->set_slower_percent(0);
   v1::RolloutSpec* const rollout = spec.mutable_rollout();
   rollout->set_catches_up(true);
-  rollout->set_target(held_back.target);
-  rollout->set_sha256(held_back.sha256);
-  for (const HeldBackNode::Also& also : held_back.also) {
-    v1::RolloutPart* const part = rollout->add_also();
-    part->set_target(also.target);
-    part->set_sha256(also.sha256);
+  std::vector<v1::RolloutPart> parts;
+  for (const HeldBackNode::Part& missing : held_back.parts) {
+    v1::RolloutPart& part = parts.emplace_back();
+    part.set_target(missing.target);
+    part.set_sha256(missing.sha256);
   }
+  SetParts(parts, rollout);
   rollout->set_on_failure(v1::ON_FAILURE_STOP);
   *rollout->mutable_bake() = ToProto(absl::ZeroDuration());
   return spec;

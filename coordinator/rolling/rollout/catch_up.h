@@ -8,22 +8,22 @@
 #include <vector>
 
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 
 struct HeldBackNode {
   std::string node;
   std::string resource;
-  std::string target;  // path of the archive
-  std::string sha256;  // what the others serve
-  std::string has;     // its own mark; empty: none
-  // Other parts of the release that it lacks as well.
-  struct Also {
+  struct Part {
     std::string target;
+    // This is the digest that the other nodes serve.
     std::string sha256;
   };
-  std::vector<Also> also;
+  // The node lacks these parts of the release. There is at least one.
+  std::vector<Part> parts;
+  // This is the node's own mark for the first part. It is empty if the node has none.
+  std::string has;
 };
 
 // Returns the nodes that could catch up now, by what was reported last. An archive that is not described under

@@ -6,7 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 
 namespace jettyfleet {
 namespace {
@@ -42,7 +42,7 @@ std::string RollbackRemark(const Operation& rollout) {
         return staged.action.has_stage_archive() && !before.empty() && before != spec.sha256() &&
                IsInPlace(rollout, staged.host);
       });
-  if (!has_replaced || !spec.rolls_back().empty() || spec.catches_up()) return "";
+  if (!has_replaced || rollout.policy.release != Policy::Release::kNew) return "";
   if (spec.on_failure() != v1::ON_FAILURE_ROLLBACK) {
     if (spec.cannot_go_back()) return "";
     return absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
@@ -54,12 +54,12 @@ std::string RollbackRemark(const Operation& rollout) {
 }
 
 // The number of a part or a try, and where its suffix begins; 1 and the whole id for a rollout that goes on with none.
-struct Part {
+struct IdSuffix {
   int number = 1;
   std::string::size_type suffix = std::string::npos;
 };
 
-Part PartOf(const std::string& id, const std::string& word) {
+IdSuffix PartOf(const std::string& id, const std::string& word) {
   const std::string::size_type at = id.rfind(word);
   if (at == std::string::npos) return {};
   int number = 0;
@@ -68,7 +68,7 @@ Part PartOf(const std::string& id, const std::string& word) {
 }
 
 std::string NextId(const std::string& id, const std::string& word) {
-  const Part part = PartOf(id, word);
+  const IdSuffix part = PartOf(id, word);
   return absl::StrCat(id.substr(0, part.suffix), word, part.number + 1);
 }
 
@@ -107,7 +107,7 @@ std::string NextTryId(const std::string& rollback_id) { return NextId(rollback_i
 int TryOf(const std::string& rollback_id) { return PartOf(rollback_id, kTry).number; }
 
 std::string EarlierPartId(const std::string& rollout_id) {
-  const Part part = PartOf(rollout_id, kPart);
+  const IdSuffix part = PartOf(rollout_id, kPart);
   if (part.number == 1) return "";
   const std::string first = rollout_id.substr(0, part.suffix);
   return part.number == 2 ? first : absl::StrCat(first, kPart, part.number - 1);
@@ -126,7 +126,7 @@ std::string PauseRemark(const Operation& rollout, v1::OperationState outcome) {
       ways.back() += ", and ignores any alerts (alerts.stop_on) that are active when you resume";
     }
   }
-  if (ChangesArchive(rollout.spec) && !rollout.spec.rollout().cannot_go_back()) {
+  if (rollout.policy.changes_release() && !rollout.spec.rollout().cannot_go_back()) {
     ways.push_back(absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
                                 "' restores the previous archive on the changed nodes"));
   }

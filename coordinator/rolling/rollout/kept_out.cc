@@ -4,14 +4,14 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
 
-bool IsDeployment(const v1::DrillSpec& spec) { return ChangesArchive(spec) && KindHasSmokeTest(spec); }
+bool InstallsReleaseUnderTest(const Policy& policy) { return policy.changes_release() && policy.tests_nodes(); }
 
 bool AwaitsRollback(const Operation& operation, const std::string& node) {
   const NodeVisit* const run = FindBy(operation.visits, &NodeVisit::node, node);
@@ -21,7 +21,7 @@ bool AwaitsRollback(const Operation& operation, const std::string& node) {
 }  // namespace
 
 bool IsReleaseSuspect(const Operation& operation) {
-  if (!IsDeployment(operation.spec) || !operation.stop.has_value()) return false;
+  if (!InstallsReleaseUnderTest(operation.policy) || !operation.stop.has_value()) return false;
   const v1::StopRequested::Cause cause = operation.stop->cause();
   if (cause != v1::StopRequested::CAUSE_BUDGET && cause != v1::StopRequested::CAUSE_ALERT) return false;
   // What went wrong before any updated node could get clients says nothing about the release.
@@ -51,7 +51,7 @@ std::vector<std::string> NodesKeptOut(const Operation& operation) {
 }
 
 bool KeepsAddressesAway(const Operation& operation, const v1::ClusterDescription& description, const NodeVisit& run) {
-  if (!operation.is_stopped() || !KindHasSmokeTest(operation.spec)) return false;
+  if (!operation.is_stopped() || !operation.policy.tests_nodes()) return false;
   if (IsKeptOut(operation, run.node)) return true;
   const SmokeState test = SmokeStateOf(operation, description, run.node, operation.spec.resource());
   if (test == SmokeState::kFailed) return true;
@@ -75,7 +75,7 @@ v1::QuarantinedNode QuarantineAfter(const Operation& operation, const v1::Cluste
   quarantine.set_node(node);
   quarantine.set_resource(resource);
   quarantine.set_operation_id(operation.id);
-  quarantine.set_has_new_release(IsDeployment(operation.spec) && MayHaveChanged(operation, node));
+  quarantine.set_has_new_release(InstallsReleaseUnderTest(operation.policy) && MayHaveChanged(operation, node));
   quarantine.set_cause(v1::QUARANTINE_CAUSE_UNTESTED);
   if (SmokeStateOf(operation, description, node, resource) == SmokeState::kFailed) {
     const v1::ActionResult& result = operation.LastAttempt(SmokeTestPurpose(operation, node, resource))->result;
@@ -99,7 +99,7 @@ std::vector<std::string> KeptOutRemarks(const Operation& operation, const v1::Cl
     });
     if (!has_problem) {
       remarks.push_back(absl::StrCat(node, " returns to service as soon as it passes its health check and smoke test"));
-    } else if (IsDeployment(operation.spec) && MayHaveChanged(operation, node)) {
+    } else if (InstallsReleaseUnderTest(operation.policy) && MayHaveChanged(operation, node)) {
       remarks.push_back(absl::StrCat(node, " stays in quarantine until a rollback or another rollout repairs it"));
     } else {
       remarks.push_back(absl::StrCat(node, " stays in quarantine; when you have repaired it, 'jettyfleet node back ",

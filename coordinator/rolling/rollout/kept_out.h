@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/description.pb.h"
 #include "proto/rollout.pb.h"
 

@@ -4,13 +4,14 @@
 #include <cstddef>
 #include <set>
 
+#include "absl/functional/function_ref.h"
 #include "absl/strings/str_cat.h"
 #include "common/archive/archive_name.h"
 #include "common/archive/release_kind.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -21,9 +22,10 @@ void Allow(const std::string& release, v1::MarkReleases* marks) {
   marks->add_allowed(release);
 }
 
-// Of what the rollout changes: where it is deployed, and the how manyth it is.
+// Identifies one part of the release.
 struct Part {
   std::string target;
+  // This is the part's position in PartsOf.
   std::size_t number = 0;
 };
 
@@ -61,7 +63,8 @@ v1::MarkReleases Admission(const StepContext& context, const Part& part) {
     if (holders.count(node.name()) == 0) {
       // Whoever holds none might take one over, with an archive that nobody has looked at. But where instances die one
       // may be down at this moment only, and be started again before this is written.
-      if (!Mends(context.op) || rule == nullptr || IsAway(context.dc->report.cluster(), node.name())) continue;
+      if (!IncludesRepairs(context.op) || rule == nullptr || IsAway(context.dc->report.cluster(), node.name()))
+        continue;
       marked->set_release(ReleaseOfNode(*rule, node.name()));
       Allow(marked->release(), &marks);
       continue;
@@ -88,11 +91,11 @@ v1::MarkReleases Seal(const StepContext& context, const Part& part) {
     marked->set_release(release);
   }
   // Nobody could be visited: what they are to have is what they are brought up to date with.
-  if (Mends(context.op) && marks.allowed().empty() && !context.op.stop.has_value()) {
+  if (IncludesRepairs(context.op) && marks.allowed().empty() && !context.op.stop.has_value()) {
     for (const std::string& node : context.op.nodes) Allow(ContentFor(context.op.spec, node, part.target), &marks);
   }
   // Where nodes were mended, whoever could not be and is down now is brought up to date when it is back.
-  const bool any_mended = Mends(context.op) && !marks.allowed().empty() && context.resource != nullptr;
+  const bool any_mended = IncludesRepairs(context.op) && !marks.allowed().empty() && context.resource != nullptr;
   std::vector<std::string> others = context.op.instance_nodes;
   others.insert(others.end(), context.op.nodes.begin(), context.op.nodes.end());
   for (const std::string& node : others) {
@@ -113,26 +116,23 @@ v1::MarkReleases MarkOne(const StepContext& context, const Part& part, const std
   marked->set_node(node);
   // A node that keeps the site's own files gets the same mark as the others, because the rule allows no other.
   const v1::RolloutSpec& rollout = context.op.spec.rollout();
-  marked->set_release(rollout.catches_up() ? PartsOf(rollout)[part.number].sha256()
-                                           : ContentFor(context.op.spec, node, part.target));
+  marked->set_release(context.op.policy.release == Policy::Release::kOfServingNodes
+                          ? PartsOf(rollout)[part.number].sha256()
+                          : ContentFor(context.op.spec, node, part.target));
   return marks;
 }
 
-// What `make` says of each part, in one action.
-template <typename Make>
-v1::MarkReleases OfAllParts(const StepContext& context, const Make& make) {
+// Returns one action with what `marks_of` returns for each part. Parts with nothing to write are left out.
+v1::MarkReleases OfAllParts(const StepContext& context, absl::FunctionRef<v1::MarkReleases(const Part&)> marks_of) {
   if (context.dc == nullptr) return {};
-  const v1::RolloutSpec& rollout = context.op.spec.rollout();
-  v1::MarkReleases marks = make(Part{rollout.target(), 0});
-  for (int i = 0; i < rollout.also_size(); ++i) {
-    v1::MarkReleases also = make(Part{rollout.also(i).target(), static_cast<std::size_t>(i) + 1});
-    // A node that keeps its own of that part has nothing to be told of it.
-    if (!also.allowed().empty() || !also.nodes().empty()) *marks.add_also() = std::move(also);
-  }
-  if (!marks.allowed().empty() || !marks.nodes().empty() || marks.also().empty()) return marks;
-  v1::MarkReleases others = marks.also(0);
-  others.mutable_also()->Assign(marks.also().begin() + 1, marks.also().end());
-  return others;
+  std::vector<v1::MarkReleases> parts;
+  for (const v1::RolloutPart& part : PartsOf(context.op.spec.rollout()))
+    parts.push_back(marks_of({part.target(), parts.size()}));
+  // If there is nothing to write at all, callers still need the name of the first part's rule.
+  v1::MarkReleases marks = parts.front();
+  std::erase_if(parts, [](const v1::MarkReleases& part) { return part.allowed().empty() && part.nodes().empty(); });
+  if (!parts.empty()) SetParts(parts, &marks);
+  return marks;
 }
 
 // Returns true if an archive's path ends in the same name as a configuration's or an earlier archive's, as /opt/solr
@@ -154,8 +154,8 @@ std::string AdmitPurpose(const Operation& operation) { return absl::StrCat(opera
 
 std::string SealPurpose(const Operation& operation) { return absl::StrCat(operation.id, "/releases/seal"); }
 
-bool IsNodesOwn(const v1::RolloutSpec& rollout, const v1::RolloutPart& part) {
-  return !rollout.rolls_back().empty() && IsConfigurationPart(part) && part.version().empty();
+bool IsNodesOwn(const Policy& policy, const v1::RolloutPart& part) {
+  return policy.release == Policy::Release::kPrevious && IsConfigurationPart(part) && part.version().empty();
 }
 
 v1::MarkReleases MarksBeforeFirstNode(const StepContext& context) {
@@ -176,10 +176,10 @@ absl::Time SealEndedAt(const Operation& operation) {
 }
 
 std::string SealRemark(const Operation& operation) {
-  const bool seals = ChangesArchive(operation.spec) && !operation.spec.rollout().catches_up();
+  const bool seals = operation.policy.changes_release() && operation.policy.release != Policy::Release::kOfServingNodes;
   const std::vector<v1::RolloutPart> parts = PartsOf(operation.spec.rollout());
   const bool has_rule = std::any_of(parts.begin(), parts.end(), [&operation](const v1::RolloutPart& part) {
-    return !IsNodesOwn(operation.spec.rollout(), part);
+    return !IsNodesOwn(operation.policy, part);
   });
   if (!seals || !has_rule || operation.stop.has_value()) return "";
   const IssuedAction* const last = operation.LastAttempt(SealPurpose(operation));

@@ -6,8 +6,8 @@
 
 #include <string>
 
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 
@@ -26,7 +26,7 @@ std::string SealPurpose(const Operation& operation);
 
 // Returns true if a rollback restores a configuration that the nodes had before any was pushed. It is in no store, so
 // no node could catch up with it, and no rule may demand it.
-bool IsNodesOwn(const v1::RolloutSpec& rollout, const v1::RolloutPart& part);
+bool IsNodesOwn(const Policy& policy, const v1::RolloutPart& part);
 
 // Returns when the last attempt to seal the rule ended, or the infinite past.
 absl::Time SealEndedAt(const Operation& operation);

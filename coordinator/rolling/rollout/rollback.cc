@@ -10,8 +10,8 @@
 #include "common/archive/release_kind.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -22,50 +22,38 @@ constexpr absl::Duration kLongestBakeBack = absl::Seconds(10);
 // Clients feel each second before the first node leaves.
 constexpr absl::Duration kLongestBaselineBack = absl::Seconds(1);
 
-void SetBackTo(const std::string& node, const std::string& target, const std::string& sha256, v1::DrillSpec* spec) {
-  if (sha256.empty()) return;
-  auto* const contents = spec->mutable_rollout()->mutable_back_to();
-  const auto known = std::find_if(contents->begin(), contents->end(), [&](const v1::NodeContent& content) {
-    return content.node() == node && content.target() == target;
-  });
-  v1::NodeContent* const content = known != contents->end() ? &*known : contents->Add();
-  content->set_node(node);
-  content->set_target(target);
-  content->set_sha256(sha256);
-}
-
-void GoBack(const std::string& node, const v1::NodeRelease& release, v1::DrillSpec* spec) {
-  if (!HasChanged(release)) return;
-  if (std::count(spec->nodes().begin(), spec->nodes().end(), node) == 0) spec->add_nodes(node);
-  SetBackTo(node, "", release.before_sha256(), spec);
-  for (const v1::PartRelease& part : release.also()) SetBackTo(node, part.target(), part.before_sha256(), spec);
-}
-
-// Where only other parts were changed, the first one stays as it is.
-void KeepUnchanged(const v1::RolloutSpec& rolled_out, v1::DrillSpec* spec) {
-  for (const std::string& node : spec->nodes()) {
-    if (ContentFor(*spec, node).empty()) SetBackTo(node, "", rolled_out.sha256(), spec);
+// Adds the node to the rollback if any of its parts has changed.
+void AddNodeToRollback(const std::string& node, const std::vector<v1::PartRelease>& parts, v1::DrillSpec* rollback) {
+  if (!HasChanged(parts)) return;
+  if (!absl::c_linear_search(rollback->nodes(), node)) rollback->add_nodes(node);
+  for (const v1::PartRelease& part : parts) {
+    if (!part.before_sha256().empty())
+      SetDigestToRestore(node, part.target(), part.before_sha256(), rollback->mutable_rollout());
   }
 }
 
-// What a node had before of those parts of `rollout` that it caught up with.
-v1::NodeRelease CaughtUpWith(const v1::RolloutSpec& rollout, const v1::RolloutSpec& catch_up,
-                             const v1::NodeRelease& release) {
-  v1::NodeRelease before;
-  const auto take = [&](const std::string& target, const std::string& sha256, const std::string& had) {
-    if (target == rollout.target() && sha256 == rollout.sha256()) before.set_before_sha256(had);
-    for (const v1::RolloutPart& part : rollout.also()) {
-      if (part.target() != target || part.sha256() != sha256) continue;
-      v1::PartRelease* const also = before.add_also();
-      also->set_target(target);
-      also->set_before_sha256(had);
-    }
-  };
-  take(catch_up.target(), catch_up.sha256(), release.before_sha256());
-  for (int i = 0; i < std::min(catch_up.also_size(), release.also_size()); ++i) {
-    take(catch_up.also(i).target(), catch_up.also(i).sha256(), release.also(i).before_sha256());
+// A switch always names the first part. If only other parts have changed, the node keeps the content that it has.
+void KeepUnchangedFirstPart(const v1::RolloutSpec& undone, v1::DrillSpec* rollback) {
+  const v1::RolloutPart first = PartsOf(undone).front();
+  for (const std::string& node : rollback->nodes()) {
+    if (!ContentFor(*rollback, node, first.target()).empty() || first.sha256().empty()) continue;
+    SetDigestToRestore(node, first.target(), first.sha256(), rollback->mutable_rollout());
   }
-  return before;
+}
+
+// Returns the parts of a catch-up's report in which the node got what `rollout` has deployed.
+std::vector<v1::PartRelease> PartsCaughtUpWith(const v1::RolloutSpec& rollout, const v1::RolloutSpec& catch_up,
+                                               const v1::NodeRelease& release) {
+  const std::vector<v1::RolloutPart> deployed = PartsOf(rollout);
+  const std::vector<v1::RolloutPart> installed = PartsOf(catch_up);
+  const std::vector<v1::PartRelease> reported = PartsOf(release, catch_up);
+  std::vector<v1::PartRelease> parts;
+  for (std::size_t i = 0; i < std::min(installed.size(), reported.size()); ++i) {
+    const v1::RolloutPart* const wanted = FindBy(deployed, &v1::RolloutPart::target, installed[i].target());
+    if (wanted == nullptr || wanted->sha256() != installed[i].sha256()) continue;
+    parts.emplace_back(reported[i]).set_target(wanted->target());
+  }
+  return parts;
 }
 
 // A rollout continues the lease of a node in quarantine, which has the id of an earlier operation.
@@ -86,44 +74,36 @@ std::string ContentOfPeers(const Operation& rollout, std::size_t part, const std
 }
 
 // A node that was in quarantine goes back to the release of its peers, and not to the one that it had failed with.
-v1::NodeRelease ReleaseToRestore(const Operation& rollout, const std::string& node) {
-  v1::NodeRelease release = ReleaseOf(rollout, node, "");
-  if (!WasInQuarantine(rollout, node)) return release;
-  release.set_before_sha256(ContentOfPeers(rollout, 0, release.before_sha256()));
-  std::size_t index = 0;
-  for (v1::PartRelease& part : *release.mutable_also()) {
-    part.set_before_sha256(ContentOfPeers(rollout, ++index, part.before_sha256()));
+std::vector<v1::PartRelease> PartsToRestore(const Operation& rollout, const std::string& node) {
+  std::vector<v1::PartRelease> parts = PartReleasesOn(rollout, node);
+  if (!WasInQuarantine(rollout, node)) return parts;
+  for (std::size_t index = 0; index < parts.size(); ++index) {
+    parts[index].set_before_sha256(ContentOfPeers(rollout, index, parts[index].before_sha256()));
   }
-  return release;
+  return parts;
 }
 
 // Of every node that `part` changed. What it had before the oldest part that changed it counts.
 void TakeBack(const Operation& part, v1::DrillSpec* spec) {
   for (auto visit = part.visits.rbegin(); visit != part.visits.rend(); ++visit) {
-    if (MayHaveChanged(part, visit->node)) GoBack(visit->node, ReleaseToRestore(part, visit->node), spec);
+    if (MayHaveChanged(part, visit->node)) AddNodeToRollback(visit->node, PartsToRestore(part, visit->node), spec);
   }
 }
 
 }  // namespace
 
-bool HasChanged(const v1::NodeRelease& release) {
-  return !release.before_sha256().empty() ||
-         std::any_of(release.also().begin(), release.also().end(),
-                     [](const v1::PartRelease& part) { return !part.before_sha256().empty(); });
-}
-
 absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::vector<Operation>& earlier) {
-  if (!ChangesArchive(rollout.spec)) {
+  if (!rollout.policy.changes_release()) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id, " rolled out no archive: there is nothing to go back to"));
   }
-  if (rollout.spec.rollout().catches_up()) {
+  if (rollout.policy.release == Policy::Release::kOfServingNodes) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id, " only brought one node up to date: there is nothing to go back to"));
   }
-  if (const std::string& undone = rollout.spec.rollout().rolls_back(); !undone.empty()) {
+  if (rollout.policy.release == Policy::Release::kPrevious) {
     return absl::FailedPreconditionError(
-        absl::StrCat(rollout.id, " is itself the rollback of ", undone,
+        absl::StrCat(rollout.id, " is itself the rollback of ", rollout.spec.rollout().rolls_back(),
                      ", and a rollback is never undone; to deploy that release again, use 'jettyfleet rollout start'"));
   }
   if (!rollout.end.has_value()) {
@@ -135,19 +115,18 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   v1::RolloutSpec* const back = spec.mutable_rollout();
   back->set_rolls_back(rollout.id);
   back->set_on_failure(v1::ON_FAILURE_STOP);
-  back->clear_version();
-  back->clear_sha256();
-  back->clear_size();
   back->clear_canary_nodes();
   back->clear_canary_count();
   back->clear_pause_after_canaries();
   back->clear_back_to();
   back->clear_suspect_nodes();
-  for (v1::RolloutPart& part : *back->mutable_also()) {
+  std::vector<v1::RolloutPart> parts = PartsOf(*back);
+  for (v1::RolloutPart& part : parts) {
     part.clear_version();
     part.clear_sha256();
     part.clear_size();
   }
+  SetParts(parts, back);
   *back->mutable_bake() = ToProto(std::min(FromProto(back->bake()), kLongestBakeBack));
   *spec.mutable_baseline() = ToProto(std::min(FromProto(spec.baseline()), kLongestBaselineBack));
   spec.clear_nodes();
@@ -159,7 +138,7 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
     return absl::FailedPreconditionError(absl::StrCat(
         "rollout ", rollout.id, " did not change the archive on any node: there is nothing to go back to"));
   }
-  KeepUnchanged(rollout.spec.rollout(), &spec);
+  KeepUnchangedFirstPart(rollout.spec.rollout(), &spec);
   return spec;
 }
 
@@ -180,12 +159,13 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
       continue;
     const v1::NodeReport& node = one->nodes(0);
     if (std::count(back->nodes().begin(), back->nodes().end(), node.node()) > 0) continue;
-    const v1::NodeRelease before = CaughtUpWith(rollout.spec.rollout(), one->spec().rollout(), node.release());
+    const std::vector<v1::PartRelease> before =
+        PartsCaughtUpWith(rollout.spec.rollout(), one->spec().rollout(), node.release());
     if (!HasChanged(before)) continue;
-    GoBack(node.node(), before, back);
+    AddNodeToRollback(node.node(), before, back);
     nodes.push_back(node.node());
   }
-  KeepUnchanged(rollout.spec.rollout(), back);
+  KeepUnchangedFirstPart(rollout.spec.rollout(), back);
   // They came to it last, so they go first.
   nodes.insert(nodes.end(), changed.begin(), changed.end());
   back->mutable_nodes()->Assign(nodes.begin(), nodes.end());
@@ -193,15 +173,17 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
 
 bool WantsRollback(const Operation& rollout) {
   return rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_FAILED &&
-         rollout.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK && !HasNotHelped(rollout) &&
+         rollout.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK && !HasRepairFailed(rollout) &&
          !StoppedAfterRepairs(rollout) && RollbackOf(rollout).ok();
 }
 
 void NoteRelease(const Operation& ended, std::map<std::string, ClusterView::NewRelease>* releases) {
   const v1::RolloutSpec& rollout = ended.spec.rollout();
-  if (!ended.end.has_value() || !ChangesArchive(ended.spec) || rollout.catches_up()) return;
+  if (!ended.end.has_value() || !ended.policy.changes_release() ||
+      ended.policy.release == Policy::Release::kOfServingNodes)
+    return;
   const std::string& resource = ended.spec.resource();
-  if (!rollout.rolls_back().empty()) {
+  if (ended.policy.release == Policy::Release::kPrevious) {
     releases->erase(resource);
     // Whatever else went wrong: what no node has any more is to blame for nothing.
     const bool is_gone = std::all_of(ended.nodes.begin(), ended.nodes.end(),

@@ -8,7 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "proto/fleet.pb.h"
 
@@ -27,9 +27,6 @@ absl::Status CannotGoBackError(const std::string& release);
 
 // Adds nodes that have caught up with any part of `rollout` since it ended. `later`: operations, the newest last.
 void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later, v1::DrillSpec* back);
-
-// Any part of the release was another one before.
-bool HasChanged(const v1::NodeRelease& release);
 
 // It ended in a way after which its own spec wants it taken back, and there is something to go back to. Not when an
 // operator ended it: whoever aborts says what comes next.

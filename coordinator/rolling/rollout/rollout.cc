@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -10,13 +11,12 @@
 #include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/releases.h"
-#include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/rollout/site_files.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -52,8 +52,8 @@ v1::ConfigurationPlace PlaceOn(const ClusterView& view, const std::string& named
   return place;
 }
 
-v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, const std::string& node,
-                           const v1::RolloutPart& part) {
+v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, const Policy& policy,
+                           const std::string& node, const v1::RolloutPart& part) {
   v1::StageArchive stage;
   stage.set_target(part.target());
   stage.set_sha256(ContentFor(spec, node, part.target()));
@@ -65,7 +65,8 @@ v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, c
   stage.set_bytes_per_second(spec.rollout().bytes_per_second());
   stage.set_keep(kKeptReleases);
   *stage.mutable_place() = PlaceOn(view, spec.resource(), node);
-  if (part.kind() == v1::RELEASE_KIND_TREE) *stage.mutable_tree_rules() = TreeRulesFor(view.description, spec, node);
+  if (part.kind() == v1::RELEASE_KIND_TREE)
+    *stage.mutable_tree_rules() = TreeRulesFor(view.description, spec, policy, node);
   // A description may name an archive or the folder that it is in.
   stage.set_described_earlier(
       std::any_of(view.earlier_targets.begin(), view.earlier_targets.end(), [&part](const std::string& path) {
@@ -74,14 +75,9 @@ v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, c
   return stage;
 }
 
-bool IsChanging(const Operation& operation, const std::string& node) {
-  const IssuedAction* const last = operation.LastAttempt(PurposeOn(operation, node, "switch"));
-  return last != nullptr && !last->ended;
-}
-
 v1::Answer ServesRelease(const Operation& operation, const v1::ResourceDescription& resource, const HostView& host) {
   // After a stop nothing is switched any more: a node that did not get the archive serves what it had.
-  if (!ChangesArchive(operation.spec) || (operation.stop.has_value() && !IsInPlace(operation, host.host))) {
+  if (!operation.policy.changes_release() || (operation.stop.has_value() && !IsInPlace(operation, host.host))) {
     return v1::ANSWER_YES;
   }
   // A rollback knows only the digest of the release that it restores, so it expects no version.
@@ -93,7 +89,7 @@ absl::Time WatchedSince(const Operation& operation) {
 }
 
 absl::Time WatchedUntil(const Operation& operation) {
-  if (!operation.spec.has_rollout() || operation.visits.empty() || operation.Current() != nullptr) {
+  if (operation.visits.empty() || operation.Current() != nullptr) {
     return absl::InfinitePast();
   }
   return WatchedSince(operation) + FromProto(operation.spec.rollout().bake());
@@ -122,13 +118,13 @@ std::string PlanProblem(const v1::DrillSpec& spec, const std::set<std::string>& 
   return "";
 }
 
-std::vector<std::string> NodesToDoWithout(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+std::vector<std::string> NodesToDoWithout(const Policy& policy, const v1::ClusterFact& fact,
                                           const std::set<std::string>& holders, const std::set<std::string>& targets) {
   std::vector<std::string> absent;
-  if (!ChangesArchive(spec)) return absent;
+  if (!policy.changes_release()) return absent;
   for (const v1::ClusterNodeFact& node : fact.nodes()) {
     if (holders.count(node.name()) > 0 || node.unclean()) continue;
-    const bool is_visited = targets.count(node.name()) > 0 && !spec.rollout().catches_up();
+    const bool is_visited = targets.count(node.name()) > 0 && policy.affects_clients;
     if (!is_visited || IsAway(fact, node.name())) absent.push_back(node.name());
   }
   return absent;
@@ -147,11 +143,7 @@ std::string VersionOf(const ClusterView& view, const std::string& resource, cons
 
 bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, const std::string& node) {
   const HostView* const dc = DcView(view);
-  return ChangesArchive(operation.spec) && dc != nullptr && IsAway(dc->report.cluster(), node);
-}
-
-bool MayHaveChanged(const Operation& operation, const std::string& node) {
-  return operation.MayHaveRun(PurposeOn(operation, node, "switch"));
+  return operation.policy.changes_release() && dc != nullptr && IsAway(dc->report.cluster(), node);
 }
 
 bool IsAbort(v1::StopRequested::Cause cause) {
@@ -161,58 +153,54 @@ bool IsAbort(v1::StopRequested::Cause cause) {
 
 bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();
-  if (!ChangesArchive(operation.spec) || rollout.on_failure() != v1::ON_FAILURE_ROLLBACK) return false;
+  if (!operation.policy.changes_release() || rollout.on_failure() != v1::ON_FAILURE_ROLLBACK) return false;
   const bool fails = operation.stop.has_value() && !IsAbort(operation.stop->cause());
-  return fails && !HasNotHelped(operation) && MayHaveChanged(operation, visit.node) &&
-         HasChanged(ReleaseOf(operation, visit.node, ""));
+  return fails && !HasRepairFailed(operation) && MayHaveChanged(operation, visit.node) &&
+         HasChanged(PartReleasesOn(operation, visit.node));
 }
 
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer) {
   return absl::StrCat(operation.id, "/", node, "/keep-", balancer);
 }
 
-namespace {
+namespace {}  // namespace
 
-v1::PartRelease PartReleaseOf(const Operation& operation, const std::string& node, const v1::RolloutPart& part,
-                              std::size_t number) {
-  v1::PartRelease release;
-  release.set_target(part.target());
-  for (const IssuedAction* const attempt : operation.Attempts(StagingPurpose(operation, node, number))) {
-    const std::string& before = attempt->result.archive().in_place_sha256();
-    if (before != ContentFor(operation.spec, node, part.target())) release.set_before_sha256(before);
-  }
-  for (const IssuedAction* const attempt : operation.Attempts(PurposeOn(operation, node, "switch"))) {
-    for (const v1::PartOutcome& outcome : attempt->result.archive().also()) {
-      if (outcome.target() != part.target()) continue;
-      if (!outcome.previous_sha256().empty()) release.set_before_sha256(outcome.previous_sha256());
-      if (attempt->Answered(v1::ActionResult::OUTCOME_DONE)) release.set_sha256(outcome.in_place_sha256());
+std::vector<v1::PartRelease> PartReleasesOn(const Operation& operation, const std::string& node) {
+  const v1::RolloutSpec& rollout = operation.spec.rollout();
+  std::vector<v1::PartRelease> releases;
+  for (const v1::RolloutPart& part : PartsOf(rollout)) {
+    v1::PartRelease release;
+    release.set_target(part.target());
+    // The staging's answer is needed too, because a repeated switch no longer knows what was in place before.
+    for (const IssuedAction* const staging : operation.Attempts(StagingPurpose(operation, node, releases.size()))) {
+      const std::string& before = staging->result.archive().in_place_sha256();
+      if (before != ContentFor(operation.spec, node, part.target())) release.set_before_sha256(before);
     }
+    for (const IssuedAction* const attempt : operation.Attempts(SwitchPurpose(operation, node))) {
+      for (const v1::PartOutcome& outcome : PartsOf(attempt->result.archive(), rollout)) {
+        if (outcome.target() != part.target()) continue;
+        if (!outcome.previous_sha256().empty()) release.set_before_sha256(outcome.previous_sha256());
+        if (attempt->Answered(v1::ActionResult::OUTCOME_DONE)) release.set_sha256(outcome.in_place_sha256());
+      }
+    }
+    releases.push_back(std::move(release));
   }
-  return release;
+  return releases;
 }
-
-}  // namespace
 
 v1::NodeRelease ReleaseOf(const Operation& operation, const std::string& node, const std::string& version) {
   v1::NodeRelease release;
   release.set_version(version);
-  for (const IssuedAction* const attempt : operation.Attempts(PurposeOn(operation, node, "stage"))) {
-    // Read before anything was switched. A repeated switch finds its work done and no longer knows what was there.
-    const std::string& before = attempt->result.archive().in_place_sha256();
-    if (before != ContentFor(operation.spec, node)) release.set_before_sha256(before);
-  }
-  for (const IssuedAction* const attempt : operation.Attempts(PurposeOn(operation, node, "switch"))) {
-    const v1::ArchiveOutcome& outcome = attempt->result.archive();
-    if (!outcome.previous_sha256().empty()) release.set_before_sha256(outcome.previous_sha256());
-    if (attempt->Answered(v1::ActionResult::OUTCOME_DONE)) release.set_sha256(outcome.in_place_sha256());
-  }
-  const auto& also = operation.spec.rollout().also();
-  for (int i = 0; i < also.size(); ++i) *release.add_also() = PartReleaseOf(operation, node, also[i], i + 1);
+  SetParts(PartReleasesOn(operation, node), &release);
   return release;
 }
 
+bool HasChanged(const std::vector<v1::PartRelease>& parts) {
+  return absl::c_any_of(parts, [](const v1::PartRelease& part) { return !part.before_sha256().empty(); });
+}
+
 std::vector<std::string> ReleaseRemarks(const Operation& operation) {
-  if (!ChangesArchive(operation.spec)) return {};
+  if (!operation.policy.changes_release()) return {};
   if (KeepsItsFiles(operation)) {
     return {absl::StrCat(operation.nodes.front(), " keeps its files, which jettyfleet did not deploy")};
   }
@@ -220,15 +208,11 @@ std::vector<std::string> ReleaseRemarks(const Operation& operation) {
   std::vector<std::string> others;
   std::vector<std::string> unknown;
   for (const std::string& node : operation.nodes) {
-    const std::vector<const IssuedAction*> attempts = operation.Attempts(PurposeOn(operation, node, "switch"));
-    const bool lost = std::any_of(attempts.begin(), attempts.end(), [](const IssuedAction* attempt) {
-      return !attempt->ended || attempt->unanswered || attempt->Answered(v1::ActionResult::OUTCOME_FAILED) ||
-             attempt->Answered(v1::ActionResult::OUTCOME_TIMED_OUT);
-    });
-    (IsInPlace(operation, node) ? changed : lost ? unknown : others).push_back(node);
+    const ReleaseSwitch& state = operation.SwitchOn(node);
+    (state.is_in_place ? changed : state.has_unknown_outcome ? unknown : others).push_back(node);
   }
   const v1::RolloutSpec& rollout = operation.spec.rollout();
-  const std::string what = rollout.rolls_back().empty()
+  const std::string what = operation.policy.release != Policy::Release::kPrevious
                                ? ReleaseWords(rollout)
                                : absl::StrCat("the archive from before ", rollout.rolls_back());
   std::vector<std::string> remarks;
@@ -240,7 +224,8 @@ std::vector<std::string> ReleaseRemarks(const Operation& operation) {
     remarks.push_back(absl::StrCat("it is unknown which archive is in place on ", absl::StrJoin(unknown, ", "),
                                    "; 'jettyfleet check' shows the digests"));
   }
-  if (!operation.absent_nodes.empty() && !rollout.catches_up() && !operation.visits.empty()) {
+  if (!operation.absent_nodes.empty() && operation.policy.release != Policy::Release::kOfServingNodes &&
+      !operation.visits.empty()) {
     remarks.push_back(
         absl::StrCat("nodes that run no instance and cannot start one until they are brought up to date: ",
                      absl::StrJoin(operation.absent_nodes, ", ")));

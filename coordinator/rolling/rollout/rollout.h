@@ -9,28 +9,26 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "proto/description.pb.h"
 #include "proto/observation.pb.h"
 
 namespace jettyfleet {
 
 // What `node` is told to fetch of one part.
-v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, const std::string& node,
-                           const v1::RolloutPart& part);
+v1::StageArchive StagingOf(const ClusterView& view, const v1::DrillSpec& spec, const Policy& policy,
+                           const std::string& node, const v1::RolloutPart& part);
 
 // Returns the values that fill the placeholders of a configuration on `node`. `named` is the resource's name.
 v1::ConfigurationPlace PlaceOn(const ClusterView& view, const std::string& named, const std::string& node);
-
-// An archive may be being put in place at this moment: the instance must not be given back before that is over.
-bool IsChanging(const Operation& operation, const std::string& node);
 
 // YES also where the operation rolls out nothing that the description can see, or has stopped before the host had it.
 // Unknown: the version was not told.
 v1::Answer ServesRelease(const Operation& operation, const v1::ResourceDescription& resource, const HostView& host);
 
 // When the watch over the node that was visited last is over; InfinitePast while there is none to watch, as during a
-// visit, before the first, and in operations that are no rollouts.
+// visit and before the first.
 absl::Time WatchedUntil(const Operation& operation);
 
 // Returns when the bake of the last node began. It begins again after the coordinator's restart.
@@ -49,7 +47,7 @@ std::string PlanProblem(const v1::DrillSpec& spec, const std::set<std::string>& 
 // Nodes that a rollout of an archive goes on without, when those that hold an instance are `holders` and `targets` are
 // visited: all others, since no instance can come to run there meanwhile (releases.h), and of the targets those that
 // are away. A restart keeps none off, and so needs them all, as every other operation does.
-std::vector<std::string> NodesToDoWithout(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+std::vector<std::string> NodesToDoWithout(const Policy& policy, const v1::ClusterFact& fact,
                                           const std::set<std::string>& holders, const std::set<std::string>& targets);
 
 // What the version probe saw last on `node`; empty: nothing.
@@ -59,9 +57,6 @@ std::string VersionOf(const ClusterView& view, const std::string& resource, cons
 // it from serving until it has caught up.
 bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, const std::string& node);
 
-// False only where it is sure that no switch of it was done.
-bool MayHaveChanged(const Operation& operation, const std::string& node);
-
 // Returns true for the causes of a stop that say nothing against the release, and therefore start no rollback.
 bool IsAbort(v1::StopRequested::Cause cause);
 
@@ -70,6 +65,12 @@ bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit);
 
 // What the action is for that keeps clients away from such a node, at the load balancer of that name.
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer);
+
+// Returns what each part of the release was on `node` before the operation, and what it is now.
+std::vector<v1::PartRelease> PartReleasesOn(const Operation& operation, const std::string& node);
+
+// Returns true if any of the parts had other content before.
+bool HasChanged(const std::vector<v1::PartRelease>& parts);
 
 v1::NodeRelease ReleaseOf(const Operation& operation, const std::string& node, const std::string& version);
 

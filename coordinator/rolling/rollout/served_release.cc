@@ -4,15 +4,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/archive/release_kind.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
 
-v1::Action ComparisonOf(const ClusterView& view, const v1::DrillSpec& catch_up, const std::string& node,
-                        const v1::RolloutPart& part) {
+v1::Action ComparisonOf(const ClusterView& view, const v1::DrillSpec& catch_up, const Policy& policy,
+                        const std::string& node, const v1::RolloutPart& part) {
   v1::Action action;
-  *action.mutable_stage_archive() = StagingOf(view, catch_up, node, part);
+  *action.mutable_stage_archive() = StagingOf(view, catch_up, policy, node, part);
   action.mutable_stage_archive()->set_only_compare(true);
   return action;
 }
@@ -61,7 +61,7 @@ std::optional<FilesInPlace> ComparedFilesOf(const Operation& catch_up, const std
 }
 
 bool KeepsItsFiles(const Operation& operation) {
-  if (!operation.spec.rollout().catches_up() || operation.nodes.empty()) return false;
+  if (operation.policy.release != Policy::Release::kOfServingNodes || operation.nodes.empty()) return false;
   // The node had missed no rollout, and the operation was begun for the files that it has.
   if (!operation.spec.rollout().back_to().empty()) return true;
   const std::optional<FilesInPlace> own = ComparedFilesOf(operation, operation.nodes.front());

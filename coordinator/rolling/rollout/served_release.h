@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 
@@ -17,8 +17,8 @@ namespace jettyfleet {
 using FilesInPlace = std::vector<v1::ArchiveOutcome>;
 
 // Returns the action that reads what `node` has in place of `part`, and changes nothing.
-v1::Action ComparisonOf(const ClusterView& view, const v1::DrillSpec& catch_up, const std::string& node,
-                        const v1::RolloutPart& part);
+v1::Action ComparisonOf(const ClusterView& view, const v1::DrillSpec& catch_up, const Policy& policy,
+                        const std::string& node, const v1::RolloutPart& part);
 // Returns true if the answer to that action says what is in place. A refusal may do so too.
 bool SaysWhatIsInPlace(const v1::ActionResult& result);
 

@@ -9,7 +9,7 @@
 #include "absl/strings/str_join.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 
 namespace jettyfleet {
 namespace {
@@ -23,14 +23,15 @@ bool HasTree(const v1::RolloutSpec& rollout) {
                         [](const v1::RolloutPart& part) { return part.kind() == v1::RELEASE_KIND_TREE; });
 }
 
-v1::TreeRules TreeRulesFor(const v1::ClusterDescription& description, const v1::DrillSpec& spec,
+v1::TreeRules TreeRulesFor(const v1::ClusterDescription& description, const v1::DrillSpec& spec, const Policy& policy,
                            const std::string& node) {
   v1::TreeRules rules;
   // The release is also staged on the nodes that the rollout leaves alone.
   const bool is_switched = spec.nodes().empty() || absl::c_linear_search(spec.nodes(), node);
   const v1::RolloutSpec& rollout = spec.rollout();
-  rules.set_refuse_to_leave_files(is_switched && !rollout.leave_files_behind() && rollout.rolls_back().empty());
-  rules.set_keep_tree_with_site_files(!is_switched || rollout.catches_up());
+  rules.set_refuse_to_leave_files(is_switched && !rollout.leave_files_behind() &&
+                                  policy.release != Policy::Release::kPrevious);
+  rules.set_keep_tree_with_site_files(!is_switched || policy.release == Policy::Release::kOfServingNodes);
   const v1::ResourceDescription* const resource = FindResource(description, spec.resource());
   if (resource == nullptr) return rules;
   *rules.mutable_volatile_paths() = resource->paths().volatile_();
@@ -49,7 +50,7 @@ std::string RestagingPurpose(const Operation& operation, const std::string& node
 
 absl::Time TreesRestagedAt(const Operation& operation, const std::string& node) {
   absl::Time latest = absl::InfinitePast();
-  for (std::size_t part = 0; part <= operation.spec.rollout().also().size(); ++part) {
+  for (std::size_t part = 0; part < PartsOf(operation.spec.rollout()).size(); ++part) {
     const IssuedAction* const last = operation.LastAttempt(RestagingPurpose(operation, node, part));
     if (last != nullptr && last->ended) latest = std::max(latest, last->ended_at);
   }

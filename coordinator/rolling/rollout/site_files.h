@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/action.pb.h"
 #include "proto/description.pb.h"
 
@@ -15,7 +15,7 @@ namespace jettyfleet {
 
 bool HasTree(const v1::RolloutSpec& rollout);
 
-v1::TreeRules TreeRulesFor(const v1::ClusterDescription& description, const v1::DrillSpec& spec,
+v1::TreeRules TreeRulesFor(const v1::ClusterDescription& description, const v1::DrillSpec& spec, const Policy& policy,
                            const std::string& node);
 
 // Returns the purpose of the action that stages a part on `node` for the second time. `part` is its index in PartsOf.

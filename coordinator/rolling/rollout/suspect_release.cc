@@ -1,7 +1,7 @@
 #include "coordinator/rolling/rollout/suspect_release.h"
 
 #include "absl/algorithm/container.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 
 namespace jettyfleet {
 namespace {
@@ -38,17 +38,17 @@ bool HasFailedBefore(const ClusterView& view, const std::string& sha256) {
   return deployment != nullptr && deployment->has_failed();
 }
 
-void MarkSuspectNodes(const ClusterView& view, v1::DrillSpec* spec) {
+void MarkSuspectNodes(const ClusterView& view, const Policy& policy, v1::DrillSpec* spec) {
   if (!spec->has_rollout()) return;
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
   rollout->clear_suspect_nodes();
-  if (!ChangesArchive(*spec)) {
+  if (!policy.changes_release()) {
     for (const v1::QuarantinedNode& quarantine : view.quarantined) {
       if (quarantine.has_new_release()) rollout->add_suspect_nodes(quarantine.node());
     }
     return;
   }
-  if (rollout->rolls_back().empty() && !rollout->catches_up()) return MarkNodesOfDeployment(view, spec);
+  if (policy.release == Policy::Release::kNew) return MarkNodesOfDeployment(view, spec);
   // A part that the undone rollout has left unchanged is not restored, although it belongs to a failed release.
   const v1::Deployment* const undone = FindBy(view.deployments, &v1::Deployment::operation_id, rollout->rolls_back());
   for (const std::string& node : spec->nodes()) {

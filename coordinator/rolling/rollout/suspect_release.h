@@ -5,6 +5,7 @@
 #include <string>
 
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/policy.h"
 
 namespace jettyfleet {
 
@@ -13,7 +14,7 @@ bool HasFailedBefore(const ClusterView& view, const std::string& sha256);
 
 // Fills in the rollout's `suspect_nodes` before it begins. A deployment with --smoke-test off has none, because only
 // somebody who may deploy can ask for that.
-void MarkSuspectNodes(const ClusterView& view, v1::DrillSpec* spec);
+void MarkSuspectNodes(const ClusterView& view, const Policy& policy, v1::DrillSpec* spec);
 
 }  // namespace jettyfleet
 

@@ -7,11 +7,11 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/kept_out.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/rollback.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -20,13 +20,13 @@ constexpr int kMostTries = 3;
 
 }  // namespace
 
-absl::StatusOr<std::set<std::string>> NodesToVisit(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+absl::StatusOr<std::set<std::string>> NodesToVisit(const Policy& policy, const v1::ClusterFact& fact,
                                                    const v1::ResourceDescription& resource,
                                                    std::set<std::string> wanted) {
-  if (!spec.rollout().rolls_back().empty() || spec.rollout().catches_up()) return wanted;
+  if (policy.nodes == Policy::Nodes::kAsGiven) return wanted;
   std::set<std::string> there = StartedOn(fact, resource);
-  if (MayMend(spec)) there.merge(BrokenNodes(fact, resource));
-  if (HasTask(spec)) {
+  if (policy.repairs != Policy::Repairs::kNoNode) there.merge(BrokenNodes(fact, resource));
+  if (policy.nodes == Policy::Nodes::kAllMembers) {
     for (const v1::ClusterNodeFact& node : fact.nodes()) there.insert(node.name());
   }
   for (const std::string& node : wanted) {
@@ -49,7 +49,7 @@ std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterVie
   std::set<std::string> earlier = left;
   for (const std::string& node : rollout.last_nodes()) earlier.erase(node);
   if (!earlier.empty()) left = std::move(earlier);
-  if (!Mends(operation) || rollout.canary_count() > 0 || !rollout.canary_nodes().empty()) return left;
+  if (!IncludesRepairs(operation) || rollout.canary_count() > 0 || !rollout.canary_nodes().empty()) return left;
   std::set<std::string> in_reach;
   std::set<std::string> without_clients;
   for (const std::string& node : left) {

@@ -8,18 +8,18 @@
 
 #include "absl/status/statusor.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
 
 // `wanted`, or all that there are where none are named: whoever holds a started instance, and, where the operation may
 // mend it, whoever cannot keep one up. A rollback or a catch-up goes to its nodes whatever they do.
 // FailedPrecondition, in one line: one of them holds none, or nobody does.
-absl::StatusOr<std::set<std::string>> NodesToVisit(const v1::DrillSpec& spec, const v1::ClusterFact& fact,
+absl::StatusOr<std::set<std::string>> NodesToVisit(const Policy& policy, const v1::ClusterFact& fact,
                                                    const v1::ResourceDescription& resource,
                                                    std::set<std::string> wanted);
 
-// Of an operation that mends (gate/mending.h): those of `left` that have no clients, and last those that cannot be
+// Of an operation that mends (repair/repair.h): those of `left` that have no clients, and last those that cannot be
 // reached, which may be back by then. All of `left` for other operations.
 std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterView& view, const v1::ClusterFact& fact,
                                     const v1::ResourceDescription& resource, std::set<std::string> left);

@@ -9,8 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/targets.h"
 
@@ -60,12 +60,12 @@ AtOnce MostAtOnce(const v1::DrillSpec& spec, const v1::ClusterFact& fact, const 
   return at_once;
 }
 
-std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const std::set<std::string>& left, std::size_t begun,
-                                      std::size_t most, const std::string& dc, const std::string& coordinator_node) {
-  const bool takes_back = !spec.rollout().rolls_back().empty();
+std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const Policy& policy,
+                                      const std::set<std::string>& left, std::size_t begun, std::size_t most,
+                                      const std::string& dc, const std::string& coordinator_node) {
   const bool canaries = begun < CanaryCount(spec.rollout());
   std::vector<std::string> next;
-  if (takes_back) {
+  if (policy.nodes == Policy::Nodes::kAsGiven) {
     std::copy_if(spec.nodes().begin(), spec.nodes().end(), std::back_inserter(next),
                  [&left](const std::string& node) { return left.count(node) > 0; });
   } else {
@@ -75,7 +75,8 @@ std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const std::set<
   return next;
 }
 
-absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& spec, const ClusterView& view) {
+absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& spec, const Policy& policy,
+                                                         const ClusterView& view) {
   const HostView* const dc = DcView(view);
   if (dc == nullptr) {
     return absl::FailedPreconditionError(DcClaims(view));
@@ -84,7 +85,7 @@ absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& sp
   const v1::ResourceDescription& resource = *FindResource(view, spec.resource());
   const std::set<std::string> holders = StartedOn(fact, resource);
   absl::StatusOr<std::set<std::string>> targets =
-      NodesToVisit(spec, fact, resource, std::set<std::string>(spec.nodes().begin(), spec.nodes().end()));
+      NodesToVisit(policy, fact, resource, std::set<std::string>(spec.nodes().begin(), spec.nodes().end()));
   if (!targets.ok()) return targets.status();
   std::set<std::string> left = *std::move(targets);
   const std::string problem = PlanProblem(spec, left);
@@ -92,17 +93,17 @@ absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& sp
   const auto& canaries = spec.rollout().canary_nodes();
   std::vector<v1::PlannedVisit> visits;
   const std::size_t most = MostAtOnce(spec, fact, holders).nodes;
-  std::map<std::string, ClientsOf> clients;
+  std::map<std::string, HealthAssessment> clients;
   std::set<std::string> sick;
   for (const std::string& node : left) {
-    if (!MayMend(spec)) break;
-    clients[node] = JudgeClients(view, resource, node, absl::InfinitePast());
+    if (policy.repairs == Policy::Repairs::kNoNode) break;
+    clients[node] = AssessNodeHealth(view, resource, node, absl::InfinitePast());
     if (clients[node].health == v1::NODE_HEALTH_SICK) sick.insert(node);
   }
   const auto next = [&]() -> std::vector<std::string> {
     // One of those that serve nobody, then the rest of them.
     if (!sick.empty()) return {sick.begin(), visits.empty() ? std::next(sick.begin()) : sick.end()};
-    return NextTogether(spec, left, visits.size(), most, dc->host, view.coordinator_node);
+    return NextTogether(spec, policy, left, visits.size(), most, dc->host, view.coordinator_node);
   };
   for (uint32_t turn = 1; !left.empty(); ++turn) {
     for (const std::string& node : next()) {
@@ -124,11 +125,11 @@ absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& sp
   return visits;
 }
 
-std::vector<std::string> NodesHeldBack(const v1::DrillSpec& spec, const ClusterView& view) {
+std::vector<std::string> NodesHeldBack(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view) {
   std::vector<std::string> held_back;
   const HostView* const dc = DcView(view);
   const v1::ResourceDescription* const resource = FindResource(view, spec.resource());
-  if (dc == nullptr || resource == nullptr || !ChangesArchive(spec)) return held_back;
+  if (dc == nullptr || resource == nullptr || !policy.changes_release()) return held_back;
   const std::set<std::string> holders = StartedOn(dc->report.cluster(), *resource);
   for (const v1::ClusterNodeFact& node : dc->report.cluster().nodes()) {
     if (holders.count(node.name()) == 0) held_back.push_back(node.name());

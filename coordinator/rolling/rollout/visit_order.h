@@ -10,6 +10,7 @@
 
 #include "absl/status/statusor.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/policy.h"
 #include "proto/observation.pb.h"
 #include "proto/operation.pb.h"
 
@@ -34,18 +35,20 @@ AtOnce MostAtOnce(const v1::DrillSpec& spec, const v1::ClusterFact& fact, const 
 // Who is visited next of `left`, which is not empty, after `begun` visits: `most` at a time, canaries one after the
 // other. A rollback keeps the order of its nodes, so that all whom the last visits of its rollout have left without
 // service come back together: nobody can be waited for who needs a visit himself.
-std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const std::set<std::string>& left, std::size_t begun,
-                                      std::size_t most, const std::string& dc, const std::string& coordinator_node);
+std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const Policy& policy,
+                                      const std::set<std::string>& left, std::size_t begun, std::size_t most,
+                                      const std::string& dc, const std::string& coordinator_node);
 
 // The order in which a rollout would visit nodes, as far as it is known beforehand. Pure.
 
 // `spec` is filled in and checked. FailedPrecondition, in one line: nobody knows who holds instances, or the rollout
 // would be stopped when it is planned. From what was seen last; the rollout looks anew.
-absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& spec, const ClusterView& view);
+absl::StatusOr<std::vector<v1::PlannedVisit>> PlanVisits(const v1::DrillSpec& spec, const Policy& policy,
+                                                         const ClusterView& view);
 
 // Nodes of the cluster that hold no instance now: during the rollout none may come to run there, and afterwards not
 // before they were brought up to date. None where nothing is put in place.
-std::vector<std::string> NodesHeldBack(const v1::DrillSpec& spec, const ClusterView& view);
+std::vector<std::string> NodesHeldBack(const v1::DrillSpec& spec, const Policy& policy, const ClusterView& view);
 
 // Why fewer nodes would be out at once now than the rollout allows; empty: they are not.
 std::string FewerAtOnce(const v1::DrillSpec& spec, const ClusterView& view);

@@ -8,8 +8,8 @@
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/rollout/release_content.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -22,9 +22,10 @@ bool IsSuspect(const v1::DrillSpec& spec, const std::string& node) {
   return absl::c_linear_search(spec.rollout().suspect_nodes(), node);
 }
 
-bool IsSwitchedOn(const v1::DrillSpec& spec) {
-  const v1::SmokeTestMode mode = spec.rollout().smoke_test();
-  return KindHasSmokeTest(spec) && (mode == v1::SMOKE_TEST_MODE_ON || mode == v1::SMOKE_TEST_MODE_NO_TRIAL);
+bool TestsEveryNode(const Operation& operation) {
+  const v1::SmokeTestMode mode = operation.spec.rollout().smoke_test();
+  return operation.policy.smoke_tests == Policy::SmokeTests::kEveryNode &&
+         (mode == v1::SMOKE_TEST_MODE_ON || mode == v1::SMOKE_TEST_MODE_NO_TRIAL);
 }
 
 std::vector<SmokeAttempt> ToSmokeAttempts(const Operation& operation, const std::vector<const IssuedAction*>& actions) {
@@ -49,7 +50,9 @@ struct Trial {
 Trial TrialFor(const Operation& operation, const std::string& node, const std::string& resource) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();
   const bool is_suspect = IsSuspect(operation.spec, node);
-  if (rollout.smoke_test() != v1::SMOKE_TEST_MODE_ON || (is_suspect && !rollout.rolls_back().empty())) return {};
+  if (rollout.smoke_test() != v1::SMOKE_TEST_MODE_ON ||
+      (is_suspect && operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes))
+    return {};
   const bool has_any_passed = absl::c_any_of(operation.actions, [&resource](const IssuedAction& action) {
     const v1::RunSmokeTest& trial = action.action.run_smoke_test();
     return trial.is_trial() && trial.resource() == resource && HasPassedSmokeTest(action.result);
@@ -82,12 +85,6 @@ std::string WhyImplicitTestIsUnusable(const Operation& operation, const std::str
 
 }  // namespace
 
-bool KindHasSmokeTest(const v1::DrillSpec& spec) {
-  const v1::RolloutSpec& rollout = spec.rollout();
-  const bool is_trusted_rollback = !rollout.rolls_back().empty() && rollout.suspect_nodes().empty();
-  return spec.has_rollout() && !is_trusted_rollback && !rollout.catches_up() && !IsByHand(spec);
-}
-
 std::string SmokeTestPurpose(const Operation& operation, const std::string& node, const std::string& resource) {
   return PurposeOn(operation, node, absl::StrCat("smoke-", resource));
 }
@@ -103,11 +100,11 @@ bool AreAttemptsOver(const Operation& operation, const std::vector<const IssuedA
 std::optional<SmokeTestPlan> DueSmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                                           const std::string& node, const std::string& resource) {
   const v1::DrillSpec& spec = operation.spec;
-  const bool is_suspect = KindHasSmokeTest(spec) && IsSuspect(spec, node);
-  const bool is_rollback = !spec.rollout().rolls_back().empty();
-  if (!is_suspect && (is_rollback || !IsSwitchedOn(spec))) return std::nullopt;
-  std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, ChangesArchive(spec) || is_suspect);
-  if (plan.has_value() && ChangesArchive(spec)) plan->test.set_version(spec.rollout().version());
+  const bool is_suspect = operation.policy.tests_nodes() && IsSuspect(spec, node);
+  if (!is_suspect && !TestsEveryNode(operation)) return std::nullopt;
+  std::optional<SmokeTestPlan> plan =
+      PlanSmokeTest(description, resource, operation.policy.changes_release() || is_suspect);
+  if (plan.has_value() && operation.policy.changes_release()) plan->test.set_version(spec.rollout().version());
   return plan;
 }
 
@@ -157,15 +154,15 @@ absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& 
 
 std::vector<std::string> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description) {
   const std::string& resource = operation.spec.resource();
-  const std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, ChangesArchive(operation.spec));
-  if (!KindHasSmokeTest(operation.spec) || !plan.has_value() || !operation.Touched()) return {};
-  if (!operation.spec.rollout().rolls_back().empty()) {
+  const std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, operation.policy.changes_release());
+  if (!operation.policy.tests_nodes() || !plan.has_value() || !operation.Touched()) return {};
+  if (operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes) {
     return {"this rollback tests the nodes, because it restores a release that has failed before"};
   }
   if (operation.spec.rollout().smoke_test() == v1::SMOKE_TEST_MODE_OFF) {
     return {"nodes returned to service without a smoke test, because of --smoke-test off"};
   }
-  if (!IsSwitchedOn(operation.spec) || !plan->is_implicit) return {};
+  if (!TestsEveryNode(operation) || !plan->is_implicit) return {};
   std::map<std::string, std::vector<std::string>> nodes_by_reason;
   for (const NodeVisit& run : operation.visits) {
     if (!run.HasReached(v1::NODE_STEP_HTTP_READY)) continue;

@@ -8,18 +8,13 @@
 
 #include "absl/time/time.h"
 #include "coordinator/clearance/clearance.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "proto/description.pb.h"
 
 namespace jettyfleet {
 
 // A test whose verdict stays unknown counts as failed, because an operation cannot wait for ever.
 enum class SmokeState { kPending, kCleared, kFailed };
-
-// Returns true for the kinds of operation that test a node before it gets clients. A rollback does not, because
-// nothing may hold it up, unless it restores a release that has failed. A catch-up installs a release that other nodes
-// serve.
-bool KindHasSmokeTest(const v1::DrillSpec& spec);
 
 // These return the prefixes of the action ids of a test and of its trial.
 std::string SmokeTestPurpose(const Operation& operation, const std::string& node, const std::string& resource);

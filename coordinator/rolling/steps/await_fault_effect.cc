@@ -8,8 +8,8 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/fault/fault_effect.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/deadlines.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -58,7 +58,7 @@ StepResult AwaitFaultEffect(const NodeRun& run, StepContext* context) {
     if (DoNodeReportsShowFault(run, *host, since, *context))
       return context->RecordMilestone(run.node, v1::NODE_STEP_LEAVE);
     const absl::Time tolerated_at =
-        fault.may_go_unfelt ? operation.Since(run, v1::NODE_STEP_LEAVE) + kToleratedAfter : absl::InfiniteFuture();
+        fault.may_be_tolerated ? operation.Since(run, v1::NODE_STEP_LEAVE) + kToleratedAfter : absl::InfiniteFuture();
     context->WakeAt(tolerated_at);
     if (context->now < tolerated_at) return StepResult::Waiting("the fault to take effect");
     return StepResult::Done("the application tolerates the fault");
@@ -73,7 +73,7 @@ StepResult AwaitFaultEffect(const NodeRun& run, StepContext* context) {
   // check may not use what is broken.
   const absl::Time unnoticed_at = std::max(broken_at, operation.resumed_at) + kToleratedAfter;
   context->WakeAt(unnoticed_at);
-  if (!fault.may_go_unfelt || context->now < unnoticed_at) return noticed;
+  if (!fault.may_be_tolerated || context->now < unnoticed_at) return noticed;
   return StepResult::Done("the load balancer's check still passes");
 }
 

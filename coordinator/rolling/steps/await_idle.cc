@@ -7,7 +7,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/peers.h"
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
 

@@ -1,8 +1,8 @@
 #include "coordinator/rolling/steps/await_idle_after_repair.h"
 
-#include "coordinator/rolling/gate/mending.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/steps/await_idle.h"
 
 namespace jettyfleet {
@@ -10,7 +10,7 @@ namespace {
 
 StepResult AwaitIdleAfterRepair(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
-  return StepResult::DoneIf(IsBroken(context->op, context->view) || IsClusterIdleAgain(run, *context),
+  return StepResult::DoneIf(AwaitsMoreRepairs(context->op, context->view) || IsClusterIdleAgain(run, *context),
                             "the cluster to be idle");
 }
 

@@ -4,7 +4,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_AWAIT_IDLE_AFTER_REPAIR_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_AWAIT_IDLE_AFTER_REPAIR_H_
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

@@ -4,12 +4,12 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
 #include "coordinator/rolling/fault/fault_effect.h"
 #include "coordinator/rolling/fault/node_loss.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/deadlines.h"
-#include "coordinator/rolling/scenario.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -20,7 +20,7 @@ StepResult RecordNodeLostOrRecovered(const NodeRun& run, bool is_member, bool is
   const absl::Time settled_at = run.Entered(v1::NODE_STEP_LEAVE) + kDaemonSettle;
   context->WakeAt(settled_at);
   const bool is_unaffected = is_member && !is_gone && context->dc->fresh.cluster >= settled_at;
-  if (is_gone || (is_unaffected && MayRecoverInPlace(context->op.spec))) {
+  if (is_gone || (is_unaffected && MayRecoverInPlace(context->op.spec, context->op.policy))) {
     return context->RecordMilestone(run.node, v1::NODE_STEP_LEAVE);
   }
   const IssuedAction* const fault = context->op.LastAttempt(ActPurpose(context->op, run));

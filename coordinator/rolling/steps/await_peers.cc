@@ -1,6 +1,6 @@
 #include "coordinator/rolling/steps/await_peers.h"
 
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
 
 namespace jettyfleet {
 namespace {

@@ -10,9 +10,9 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/peers.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/node/gate_check.h"
-#include "coordinator/rolling/traffic_window.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {

@@ -3,7 +3,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_AWAIT_REJOIN_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_AWAIT_REJOIN_H_
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

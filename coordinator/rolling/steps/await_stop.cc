@@ -4,7 +4,7 @@
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/other_applications.h"
 #include "coordinator/rolling/node/recovery.h"

@@ -9,11 +9,11 @@
 #include "absl/strings/string_view.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/budget.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/timing.h"
+#include "coordinator/rolling/traffic/budget.h"
 
 namespace jettyfleet {
 namespace {
@@ -43,7 +43,7 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   const Operation& operation = context->op;
   const absl::Time end = WatchedUntil(operation);
   // The bake time is skipped if none is due, or while other nodes are still broken and wait for their repair.
-  if (end == absl::InfinitePast() || IsBroken(operation, context->view)) return StepResult::Done();
+  if (end == absl::InfinitePast() || AwaitsMoreRepairs(operation, context->view)) return StepResult::Done();
   context->WakeAt(end);
   const bool is_time_over = context->now >= end;
   const std::vector<const NodeRun*> runs = NodesToWatchDuringBake(operation);

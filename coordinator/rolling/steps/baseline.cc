@@ -10,15 +10,15 @@
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/limits/time_limits.h"
 #include "coordinator/rolling/audit/audit.h"
-#include "coordinator/rolling/gate/budget.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/node/leftover_survey.h"
 #include "coordinator/rolling/node/node_traffic.h"
 #include "coordinator/rolling/node/prediction_fetch.h"
 #include "coordinator/rolling/prediction/predicted_harm.h"
-#include "coordinator/rolling/timing.h"
-#include "coordinator/rolling/traffic_window.h"
+#include "coordinator/rolling/traffic/budget.h"
 
 namespace jettyfleet {
 namespace {
@@ -44,8 +44,8 @@ StepResult RequestBaselineFacts(const NodeRun& run, StepContext* context) {
 
 StepResult CheckPredictedHarm(const NodeRun& run, const StepContext& context) {
   if (!run.predicted.has_value()) return StepResult::Done();
-  const std::string harm =
-      PredictedHarm(context.op.spec, context.view, *run.predicted, /*has_begun=*/context.op.Touched());
+  const std::string harm = PredictedHarm(context.op.spec, context.op.policy, context.view, *run.predicted,
+                                         /*has_begun=*/context.op.Touched());
   return harm.empty() ? StepResult::Done() : GateClosedFailure(run, harm);
 }
 

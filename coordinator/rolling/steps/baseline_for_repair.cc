@@ -1,15 +1,15 @@
 #include "coordinator/rolling/steps/baseline_for_repair.h"
 
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/steps/baseline.h"
 
 namespace jettyfleet {
 namespace {
 
 StepResult TakeBaselineIfHealthy(const NodeRun& run, StepContext* context) {
-  const absl::Time give_up_at = context->op.Since(run, v1::NODE_STEP_BASELINE) + PatienceWithOthers(context->op.spec);
+  const absl::Time give_up_at = context->op.Since(run, v1::NODE_STEP_BASELINE) + OptionalWaitLimit(context->op.spec);
   context->WakeAt(give_up_at);
-  if (IsBroken(context->op, context->view) || context->now >= give_up_at) return StepResult::Done();
+  if (AwaitsMoreRepairs(context->op, context->view) || context->now >= give_up_at) return StepResult::Done();
   return TakeBaseline(run, context);
 }
 

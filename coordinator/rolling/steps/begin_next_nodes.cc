@@ -12,10 +12,10 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
-#include "coordinator/rolling/spec.h"
 
 namespace jettyfleet {
 namespace {
@@ -56,7 +56,7 @@ std::vector<std::string> ChooseNextGroup(std::set<std::string> remaining, const 
     remaining = WhoComesFirst(operation, context.view, fact, *context.resource, std::move(remaining));
   }
   const std::size_t max_size = MostAtOnce(operation.spec, fact, started).nodes;
-  return NextTogether(operation.spec, remaining, operation.visits.size(), max_size, context.dc->host,
+  return NextTogether(operation.spec, operation.policy, remaining, operation.visits.size(), max_size, context.dc->host,
                       context.view.coordinator_node);
 }
 

@@ -5,8 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -14,7 +14,7 @@ namespace {
 
 StepResult FailIfNodesWereSkipped(StepContext* context) {
   const Operation& operation = context->op;
-  if (!Mends(operation)) return StepResult::Done();
+  if (!IncludesRepairs(operation)) return StepResult::Done();
   std::vector<std::string> skipped;
   for (const NodeRun& run : operation.visits) {
     if (run.report.problem().empty() || IsInPlace(operation, run.node)) continue;
@@ -23,8 +23,8 @@ StepResult FailIfNodesWereSkipped(StepContext* context) {
   }
   if (skipped.empty()) return StepResult::Done();
   return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER,
-                            absl::StrCat(ChangesArchive(operation.spec) ? "the archive was not deployed to: "
-                                                                        : "nodes that were not restarted: ",
+                            absl::StrCat(operation.policy.changes_release() ? "the archive was not deployed to: "
+                                                                            : "nodes that were not restarted: ",
                                          absl::StrJoin(skipped, ", "), "; all other nodes were processed"));
 }
 

@@ -1,8 +1,8 @@
 #include "coordinator/rolling/steps/check_task.h"
 
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/task_plan.h"
-#include "coordinator/rolling/report.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/report/report.h"
 
 namespace jettyfleet {
 namespace {

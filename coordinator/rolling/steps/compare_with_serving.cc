@@ -11,7 +11,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/steps/stage_release.h"
 
@@ -34,7 +34,8 @@ StepResult ReadFilesInPlace(const std::string& node, StepContext* context) {
       context->Ask(*host, Reach::Fact::kUnits, kGatePoll, operation.resumed_at);
       return StepResult::Waiting("a node to read its release");
     }
-    return context->Send(node, node, purpose, ComparisonOf(context->view, operation.spec, node, parts[index]),
+    return context->Send(node, node, purpose,
+                         ComparisonOf(context->view, operation.spec, operation.policy, node, parts[index]),
                          StagingTimeout(operation.spec.rollout()));
   }
   return StepResult::Done();

@@ -2,7 +2,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_COMPARE_WITH_SERVING_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_COMPARE_WITH_SERVING_H_
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

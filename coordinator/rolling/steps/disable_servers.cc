@@ -7,12 +7,12 @@
 #include "common/proto_time.h"
 #include "coordinator/hold/drain_verification.h"
 #include "coordinator/hold/lb_drain.h"
-#include "coordinator/rolling/gate/cut_connections.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/node_traffic.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
+#include "coordinator/rolling/traffic/cut_connections.h"
 
 namespace jettyfleet {
 namespace {
@@ -27,7 +27,8 @@ StepResult AcceptOpenConnections(const NodeRun& run, uint64_t open, StepContext*
 
 // A repair or a rollback goes on in any case, because the clients that still reach its node get a faulty release.
 StepResult AwaitVerifiedDrain(const NodeRun& run, const LbDrain& drain, KeptConnections kept, StepContext* context) {
-  if (Mends(context->op, run.node) || run.HasReached(v1::NODE_STEP_DRAIN_UNVERIFIED)) return StepResult::Done();
+  if (IsNodeUnderRepair(context->op, run.node) || run.HasReached(v1::NODE_STEP_DRAIN_UNVERIFIED))
+    return StepResult::Done();
   const DrainVerdict verdict = VerifyDrain(drain, kept, context);
   if (verdict.state == DrainVerdict::kFailed) return RoutingFailure(context->op, verdict.reason);
   if (verdict.state == DrainVerdict::kCannotBeVerified && NeedsTrafficSeenByNode(run, *context)) {

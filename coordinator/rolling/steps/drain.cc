@@ -9,10 +9,10 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/lb_drain.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/node_traffic.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -31,8 +31,9 @@ bool AreServersDisabled(const NodeRun& run, const StepContext& context) {
 }
 
 bool HasNoClients(const NodeRun& run, const StepContext& context) {
-  if (context.op.spec.rollout().rolls_back().empty()) return run.health == v1::NODE_HEALTH_SICK;
-  // `run.health` is not set in a rollback, so the latest reports decide whether the node takes clients.
+  if (context.op.policy.repairs != Policy::Repairs::kEveryNode) return run.health == v1::NODE_HEALTH_SICK;
+  // `run.health` is not set if every node counts as broken, so the latest reports decide whether the node takes
+  // clients.
   return context.dc != nullptr && context.resource != nullptr &&
          !TakesClients(context.view, context.dc->report.cluster(), *context.resource, run.node, absl::InfinitePast());
 }

@@ -3,9 +3,9 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/leases.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/eviction.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -19,7 +19,7 @@ v1::Action EvictAction(const NodeRun& run, absl::Duration duration, const StepCo
   evict->set_node(run.node);
   evict->set_clone(CloneOf(context.dc->report.cluster(), *context.resource));
   *evict->mutable_duration() = ToProto(duration);
-  evict->set_ends_in_silence(EndsInSilence(context.op.spec));
+  evict->set_ends_in_silence(context.op.policy.leases_end_with_coordinator);
   return action;
 }
 

@@ -7,9 +7,9 @@
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/unverified_release.h"
-#include "coordinator/rolling/rollout/release_content.h"
 
 namespace jettyfleet {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/fault/node_loss.h"
-#include "coordinator/rolling/rollout/node_task.h"
+#include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/steps/run_task.h"
 
 namespace jettyfleet {

@@ -3,7 +3,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_HAND_OVER_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_HAND_OVER_H_
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

@@ -8,9 +8,9 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/fault/fault_effect.h"
 #include "coordinator/rolling/fault/fault_means.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/gate_check.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {

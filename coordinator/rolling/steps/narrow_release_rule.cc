@@ -9,10 +9,10 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/lock.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/release_rule.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -68,7 +68,7 @@ StepResult RemoveReleaseRule(const v1::RolloutPart& part, StepContext* context) 
 StepResult RemoveRulesForNodeLocalConfiguration(StepContext* context) {
   const v1::RolloutSpec& rollout = context->op.spec.rollout();
   for (const v1::RolloutPart& part : PartsOf(rollout)) {
-    if (IsNodesOwn(rollout, part)) RETURN_UNLESS_DONE(RemoveReleaseRule(part, context));
+    if (IsNodesOwn(context->op.policy, part)) RETURN_UNLESS_DONE(RemoveReleaseRule(part, context));
   }
   return StepResult::Done();
 }
@@ -83,8 +83,7 @@ bool DidLastAttemptSucceed(const std::string& purpose, const Operation& operatio
 bool CanNarrowReleaseRuleAfterAbort(const Operation& operation) {
   if (!DidLastAttemptSucceed(AdmitPurpose(operation), operation)) return false;
   for (const std::string& node : operation.nodes) {
-    const IssuedAction* const change = operation.LastAttempt(PurposeOn(operation, node, "switch"));
-    if (change == nullptr || change->Answered(v1::ActionResult::OUTCOME_REFUSED)) continue;
+    if (!MayHaveChanged(operation, node)) continue;
     if (!IsInPlace(operation, node) || !DidLastAttemptSucceed(PurposeOn(operation, node, "release"), operation))
       return false;
   }
@@ -117,7 +116,7 @@ StepResult ComputeAndWriteNarrowedRule(StepContext* context) {
   v1::MarkReleases marks = MarksAtEnd(*context);
   if (!marks.allowed().empty()) return WriteRuleIgnoringFailure(std::move(marks), context);
   const v1::RolloutSpec& rollout = operation.spec.rollout();
-  if (operation.is_stopped() || IsNodesOwn(rollout, PartsOf(rollout).front())) return StepResult::Done();
+  if (operation.is_stopped() || IsNodesOwn(operation.policy, PartsOf(rollout).front())) return StepResult::Done();
   // A missing release rule fails the operation, because a node that was offline could then serve whatever release it
   // has.
   return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER, DescribeMissingReleaseRule(marks.mark()));

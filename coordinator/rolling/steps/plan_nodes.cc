@@ -13,11 +13,11 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -30,7 +30,7 @@ StepResult RefuseOperation(absl::string_view why) {
 // returns none, so that the drill's safety checks fail until they are back.
 std::vector<std::string> NodesInManualMaintenance(const StepContext& context) {
   std::vector<std::string> nodes;
-  if (!context.op.spec.has_rollout()) return nodes;
+  if (!context.op.policy.skips_nodes_in_maintenance) return nodes;
   for (const v1::ClusterNodeFact& node : context.dc->report.cluster().nodes()) {
     const auto host = context.view.nodes.find(node.name());
     const bool is_out = host != context.view.nodes.end() && IsOutByHand(host->second.report.maintenance());
@@ -53,7 +53,7 @@ absl::StatusOr<std::set<std::string>> ChooseTargetNodes(const std::vector<std::s
                                                       "; 'jettyfleet node back ", node, "' returns it to service"));
   }
   absl::StatusOr<std::set<std::string>> targets =
-      NodesToVisit(spec, context.dc->report.cluster(), *context.resource, std::move(wanted));
+      NodesToVisit(context.op.policy, context.dc->report.cluster(), *context.resource, std::move(wanted));
   if (!targets.ok()) return targets;
   for (const std::string& node : in_maintenance) targets->erase(node);
   const std::string problem = PlanProblem(spec, *targets);
@@ -70,11 +70,12 @@ v1::NodesPlanned BuildNodePlan(const std::set<std::string>& targets, const std::
     plan.add_nodes(node);
   }
   plan.mutable_instance_nodes()->Assign(started.begin(), started.end());
-  for (const std::string& node : NodesToDoWithout(context.op.spec, fact, started, targets)) plan.add_absent_nodes(node);
+  for (const std::string& node : NodesToDoWithout(context.op.policy, fact, started, targets))
+    plan.add_absent_nodes(node);
   for (const std::string& node : in_maintenance) {
     if (!absl::c_linear_search(plan.absent_nodes(), node)) plan.add_absent_nodes(node);
   }
-  for (const auto& [resource, nodes] : OthersNow(context.op.spec, context.view, fact)) {
+  for (const auto& [resource, nodes] : OthersNow(context.op, context.view, fact)) {
     v1::ApplicationNodes* const other = plan.add_others();
     other->set_resource(resource);
     other->mutable_nodes()->Assign(nodes.begin(), nodes.end());

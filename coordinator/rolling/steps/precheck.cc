@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/gate_check.h"
-#include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/rollout/site_files.h"
 
 namespace jettyfleet {

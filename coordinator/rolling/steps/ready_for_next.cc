@@ -8,9 +8,9 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/node_traffic.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
@@ -37,10 +37,11 @@ std::string DescribeReadinessAnswer(const HostView& host, const v1::HttpFact* an
 
 StepResult AwaitReadinessPage(const std::string& node, const HostView& host, const v1::ResourceDescription& resource,
                               absl::Time since, StepContext* context) {
-  const bool is_rollback = !context->op.spec.rollout().rolls_back().empty();
+  const Policy& policy = context->op.policy;
   const v1::HttpFact* const answer = LatestReadinessResponse(host, resource.name(), since);
   // A rollback also accepts 404, because the earlier release that it restores may not have the `ready_for_next` URL.
-  if (answer != nullptr && (answer->healthy() == v1::ANSWER_YES || (is_rollback && answer->status() == 404))) {
+  if (answer != nullptr && (answer->healthy() == v1::ANSWER_YES ||
+                            (policy.release == Policy::Release::kPrevious && answer->status() == 404))) {
     return StepResult::Done();
   }
   if (host.connected) context->Ask(host, Reach::Fact::kNext, kGatePoll, since);
@@ -54,8 +55,7 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
   if (context->now < deadline + grace) {
     return StepResult::Waiting("the application to confirm that the next node may be taken out");
   }
-  // A rollback goes on despite the timeout, because stopping half-way would leave two releases in service.
-  if (is_rollback) return StepResult::Done();
+  if (policy.tolerates_timeouts) return StepResult::Done();
   const std::string seen = lacks_final_answer
                                ? "the node's agent did not answer; see its log: journalctl -u jettyfleet-agent"
                                : DescribeReadinessAnswer(host, answer);
@@ -67,7 +67,7 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
 
 StepResult AwaitReadinessForNextNode(const NodeRun& run, StepContext* context) {
   // The wait is skipped while other nodes are still broken, so that it does not delay their repair.
-  if (IsBroken(context->op, context->view)) return StepResult::Done();
+  if (AwaitsMoreRepairs(context->op, context->view)) return StepResult::Done();
   const absl::Time since = context->op.Since(run, v1::NODE_STEP_NEXT);
   // An empty, disconnected host stands in for one whose agent has not connected since the coordinator started.
   const HostView unknown_host;

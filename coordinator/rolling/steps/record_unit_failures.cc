@@ -6,7 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -23,8 +23,7 @@ bool IsFailureRecorded(const Operation& operation, const v1::UnitFailure& failur
 
 // Returns true if a drill has broken the node on purpose and the unit has not been started again since.
 bool IsFailureIntended(const Operation& operation, const v1::UnitFailure& failure) {
-  const ScenarioTraits traits = TraitsOf(operation.spec);
-  if (!traits.without_warning && !traits.slows_stop) return false;
+  if (!operation.policy.injects_fault && !operation.policy.slows_stop) return false;
   const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, failure.node());
   if (run == nullptr || !operation.Touched(run->node)) return false;
   // A unit that a drill has killed or hung ends by a signal. One that cannot start again has an exit code.

@@ -11,9 +11,9 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/quarantine.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/gate_check.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -58,7 +58,7 @@ bool IsNodeFinished(const Operation& operation, const std::string& node) {
 // A restart leaves the node its release, so it cannot end a quarantine that only another release ends.
 bool IsBeyondRepair(const std::string& node, const StepContext& context) {
   const v1::QuarantinedNode* const quarantine = FindQuarantine(context.view, node, context.resource->name());
-  return quarantine != nullptr && !ChangesArchive(context.op.spec) &&
+  return quarantine != nullptr && !context.op.policy.changes_release() &&
          (quarantine->cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE ||
           quarantine->cause() == v1::QUARANTINE_CAUSE_WRONG_RELEASE);
 }
@@ -73,7 +73,7 @@ RepairChoice ChooseNodesToRepair(const NodeRun& run, absl::Time since, const Ste
     if (IsNodeFinished(context.op, node) || IsAway(fact, node) || ConnectedNode(context.view, node) == nullptr)
       continue;
     if (IsBeyondRepair(node, context)) continue;
-    const ClientsOf clients = JudgeClients(context.view, *context.resource, node, since);
+    const HealthAssessment clients = AssessNodeHealth(context.view, *context.resource, node, since);
     if (clients.health == v1::NODE_HEALTH_SICK) without_clients.insert(node);
     if (clients.health == v1::NODE_HEALTH_UNCLEAR) unclear[node] = clients.detail;
   }
@@ -122,7 +122,7 @@ StepResult PutBrokenNodesFirst(const NodeRun& run, StepContext* context) {
       absl::c_all_of(group, [](const NodeRun* member) { return member->step == v1::NODE_STEP_GATE; });
   if (!are_all_at_gate || context->resource == nullptr) return StepResult::Done();
   const absl::Time since = context->op.Since(run, v1::NODE_STEP_GATE);
-  const absl::Time settled_at = since + PatienceWithOthers(context->op.spec);
+  const absl::Time settled_at = since + OptionalWaitLimit(context->op.spec);
   // The choice waits for every host's health report, but only until `settled_at`. Returning Done meanwhile is safe: the
   // next step, `precheck`, polls for the reports and does not pass without them.
   const bool can_choose =

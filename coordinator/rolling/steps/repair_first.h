@@ -4,7 +4,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_REPAIR_FIRST_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_REPAIR_FIRST_H_
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

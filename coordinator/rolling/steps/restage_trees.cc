@@ -5,7 +5,7 @@
 
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/site_files.h"
 #include "coordinator/rolling/steps/stage_release.h"
 

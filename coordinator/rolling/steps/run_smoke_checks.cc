@@ -1,6 +1,6 @@
 #include "coordinator/rolling/steps/run_smoke_checks.h"
 
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/node/smoke_run.h"

@@ -10,11 +10,11 @@
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/absence.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/lb_servers.h"
-#include "coordinator/rolling/rollout/node_task.h"
 #include "coordinator/rolling/steps/standby.h"
 
 namespace jettyfleet {

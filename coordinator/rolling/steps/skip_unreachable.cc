@@ -3,8 +3,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/report.h"
+#include "coordinator/rolling/repair/repair.h"
+#include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -13,7 +13,7 @@ namespace {
 StepResult SkipUnreachable(const NodeRun& run, StepContext* context) {
   const Operation& operation = context->op;
   const std::string why =
-      WhyLeftOut(operation, context->view, run.node, operation.Since(run, v1::NODE_STEP_GATE), context->now);
+      WhyNodeIsSkipped(operation, context->view, run.node, operation.Since(run, v1::NODE_STEP_GATE), context->now);
   if (why.empty()) return StepResult::Done();
   const bool is_held_back = IsLeftToReleaseRule(operation, context->view, run.node);
   v1::NodeReport report = BuildNodeReport(operation, run, context->view, context->input.traffic);

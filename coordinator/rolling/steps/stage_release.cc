@@ -13,11 +13,11 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/gate/mending.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/served_release.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -31,9 +31,9 @@ const char* UpdateAdvice(const v1::RolloutPart& part, const v1::ActionResult& re
 
 StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* context) {
   const Operation& operation = context->op;
-  context->WakeAt(since + PatienceWithOthers(operation.spec));
+  context->WakeAt(since + OptionalWaitLimit(operation.spec));
   // During a repair, a node that is unreachable or cannot get the release is skipped, so that it holds up no other.
-  if (!WhyLeftOut(operation, context->view, node, since, context->now).empty()) return StepResult::Done();
+  if (!WhyNodeIsSkipped(operation, context->view, node, since, context->now).empty()) return StepResult::Done();
   const std::vector<v1::RolloutPart> parts = PartsOf(operation.spec.rollout());
   for (std::size_t index = 0; index < parts.size(); ++index) {
     if (ContentFor(operation.spec, node, parts[index].target()).empty()) continue;
@@ -94,7 +94,7 @@ StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part
     return StepResult::Waiting("a node to download the release");
   }
   v1::Action action;
-  *action.mutable_stage_archive() = StagingOf(context->view, operation.spec, node, part);
+  *action.mutable_stage_archive() = StagingOf(context->view, operation.spec, operation.policy, node, part);
   return context->Send(node, node, purpose, action, StagingTimeout(operation.spec.rollout()));
 }
 

@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

@@ -3,9 +3,9 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/hold/leases.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/eviction.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -31,7 +31,7 @@ v1::Action StandbyAction(const NodeRun& run, absl::Duration duration, bool renew
   standby->set_node(run.node);
   *standby->mutable_duration() = ToProto(duration);
   standby->set_renews(renews);
-  standby->set_ends_in_silence(EndsInSilence(context.op.spec));
+  standby->set_ends_in_silence(context.op.policy.leases_end_with_coordinator);
   return action;
 }
 

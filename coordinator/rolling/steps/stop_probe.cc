@@ -4,10 +4,10 @@
 #include <optional>
 #include <string>
 
-#include "coordinator/rolling/gate/budget.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/timing.h"
+#include "coordinator/rolling/traffic/budget.h"
 
 namespace jettyfleet {
 namespace {

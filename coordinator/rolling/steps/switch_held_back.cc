@@ -5,10 +5,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/served_release.h"
 #include "coordinator/rolling/steps/switch_release.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {

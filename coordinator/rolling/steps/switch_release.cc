@@ -11,10 +11,10 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/site_files.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -24,23 +24,23 @@ v1::Action SwitchReleaseAction(const NodeRun& run, absl::Time before, const Step
   const v1::DrillSpec& spec = context.op.spec;
   v1::Action action;
   v1::SwitchArchive* const change = action.mutable_switch_archive();
-  change->set_target(spec.rollout().target());
-  change->set_kind(spec.rollout().kind());
-  change->set_sha256(ContentFor(spec, run.node));
   change->set_unit(context.resource->unit());
   *change->mutable_before() = ToProto(before);
-  for (const v1::RolloutPart& part : spec.rollout().also()) {
+  std::vector<v1::SwitchedPart> parts;
+  for (const v1::RolloutPart& part : PartsOf(spec.rollout())) {
     const std::string content = ContentFor(spec, run.node, part.target());
-    if (content.empty()) continue;
-    v1::SwitchedPart* const switched = change->add_also();
-    switched->set_target(part.target());
-    switched->set_kind(part.kind());
-    switched->set_sha256(content);
+    if (content.empty() && !parts.empty()) continue;
+    v1::SwitchedPart& switched = parts.emplace_back();
+    switched.set_target(part.target());
+    switched.set_kind(part.kind());
+    switched.set_sha256(content);
   }
+  SetParts(parts, change);
   const bool has_configuration =
       absl::c_any_of(PartsOf(spec.rollout()), [](const v1::RolloutPart& part) { return IsConfigurationPart(part); });
   if (has_configuration) *change->mutable_place() = PlaceOn(context.view, spec.resource(), run.node);
-  if (HasTree(spec.rollout())) *change->mutable_tree_rules() = TreeRulesFor(context.view.description, spec, run.node);
+  if (HasTree(spec.rollout()))
+    *change->mutable_tree_rules() = TreeRulesFor(context.view.description, spec, context.op.policy, run.node);
   return action;
 }
 
@@ -64,7 +64,7 @@ StepResult SwitchReleaseWhileEvicted(const NodeRun& run, StepContext* context) {
 StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> down_until, StepContext* context) {
   const HostView* const host = ConnectedNode(context->view, run.node);
   if (host == nullptr) return StepResult::Waiting("the node's agent to connect");
-  const std::string purpose = PurposeOn(context->op, run.node, "switch");
+  const std::string purpose = SwitchPurpose(context->op, run.node);
   switch (JudgeGoal(context->op, purpose, host->fresh.units, IsInPlace(context->op, run.node))) {
     case Goal::kMet:
       return StepResult::Done();

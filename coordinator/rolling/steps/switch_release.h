@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "coordinator/rolling/procedure/step.h"
+#include "coordinator/rolling/interface/step.h"
 
 namespace jettyfleet {
 

@@ -10,10 +10,10 @@
 #include "absl/strings/str_join.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/quarantine.h"
-#include "coordinator/rolling/applications.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/continuation.h"
-#include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
@@ -22,7 +22,7 @@ namespace {
 // Waits a limited time for each node to say whether it passes its health check now.
 StepResult AwaitHealthReports(StepContext* context) {
   const absl::Time since = std::max(context->op.began_at, context->op.resumed_at);
-  const absl::Time give_up_at = since + PatienceWithOthers(context->op.spec);
+  const absl::Time give_up_at = since + OptionalWaitLimit(context->op.spec);
   const bool have_all_reported = absl::c_all_of(context->view.nodes, [since](const auto& entry) {
     return !entry.second.connected || entry.second.fresh.http >= since;
   });
@@ -48,7 +48,7 @@ TrialNodes NodesForTrial(const Application& application, const StepContext& cont
     (absl::c_linear_search(context.op.nodes, node) ? nodes.tried : nodes.others).push_back(node);
   }
   // A patch night does not touch an application that runs on none of its nodes.
-  if (HasTask(context.op.spec)) nodes.others.clear();
+  if (context.op.policy.runs_task) nodes.others.clear();
   if (nodes.tried.empty()) nodes.tried.swap(nodes.others);
   return nodes;
 }
@@ -85,7 +85,8 @@ StepResult CheckTrials(const std::vector<const IssuedAction*>& trials, const App
                        const Operation& operation, bool is_sound) {
   for (const IssuedAction* const trial : trials) {
     if (HasPassedSmokeTest(trial->result)) continue;
-    const bool may_be_cured = is_sound && !HasTask(operation.spec) && trial->Answered(v1::ActionResult::OUTCOME_DONE);
+    const bool may_be_cured =
+        is_sound && !operation.policy.runs_task && trial->Answered(v1::ActionResult::OUTCOME_DONE);
     if (!may_be_cured) return Refusal(*trial, application);
   }
   return StepResult::Done();

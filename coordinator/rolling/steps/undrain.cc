@@ -1,11 +1,11 @@
 #include "coordinator/rolling/steps/undrain.h"
 
 #include "coordinator/hold/leases.h"
-#include "coordinator/rolling/applications.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/node/rotation.h"
-#include "coordinator/rolling/traffic_window.h"
 
 namespace jettyfleet {
 namespace {

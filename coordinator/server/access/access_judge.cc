@@ -12,8 +12,8 @@
 #include "common/description/label.h"
 #include "common/text.h"
 #include "coordinator/fleet/quarantine.h"
-#include "coordinator/rolling/rollout/archive_place.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/archive_place.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "proto/journal.pb.h"
 
 namespace jettyfleet {

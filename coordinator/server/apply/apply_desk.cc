@@ -80,7 +80,7 @@ absl::Status ApplyDesk::Resume() {
   absl::StatusOr<std::map<std::string, UrlLogins>> logins = logins_.Load();
   if (!logins.ok()) return logins.status();
   for (auto& [cluster, its_logins] : *logins) {
-    if (ClusterView* const view = registry_.Find(cluster)) view->url_logins = std::move(its_logins);
+    registry_.SetUrlLogins(cluster, std::move(its_logins));
   }
   const auto unfinished = UnfinishedOperations(journal_, v1::JournalRecord::kApplyBegan);
   if (!unfinished.ok()) return unfinished.status();
@@ -181,7 +181,7 @@ absl::Status ApplyDesk::Store(const v1::ClusterDescription& description, const U
     LogWarning(absl::StrCat("an old login for a traffic URL of ", cluster, " is still stored: ", removed.message()));
   }
   registry_.SetDescription(description);
-  registry_.Find(cluster)->url_logins = logins;
+  registry_.SetUrlLogins(cluster, logins);
   follower_.described(cluster);
   agents_.PushWatches();
   return absl::OkStatus();

@@ -13,7 +13,8 @@
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/plan/remedy.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/verify/reach.h"
 
 namespace jettyfleet {
@@ -215,7 +216,7 @@ bool CheckDesk::StartTrial(const std::string& name, const v1::Remedy& remedy, Ru
 
 void OwnDirectories::Prove(const v1::DrillSpec& spec, std::function<void(Proof)> done) {
   std::vector<std::string> targets;
-  if (ChangesArchive(spec)) {
+  if (PolicyOf(spec).changes_release()) {
     for (const v1::RolloutPart& part : PartsOf(spec.rollout())) targets.push_back(part.target());
   }
   const v1::ResourceDescription* const resource = FindResource(*registry_.Find(spec.cluster()), spec.resource());

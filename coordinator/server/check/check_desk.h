@@ -14,7 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "coordinator/check/judge.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/check/check_run.h"
 #include "coordinator/server/desk.h"

@@ -14,7 +14,9 @@
 #include "coordinator/readmission/held_servers.h"
 #include "coordinator/readmission/operation_effects.h"
 #include "coordinator/readmission/summary.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/server/readmission/hold_store.h"
 #include "coordinator/server/rolling/late_action.h"
 
@@ -87,7 +89,8 @@ absl::Status ReadmissionController::ApplyEndedOperations(const std::string& clus
     if (began.operation_id() == state.record.last_operation_id()) return false;
     const v1::DrillSpec& spec = began.operation_began().spec();
     // The first two are needed in any case, to find the latest one that has ended.
-    const bool is_needed = !is_first_start || seen < 2 || (ChangesArchive(spec) && !spec.rollout().catches_up());
+    const bool is_needed =
+        !is_first_start || seen < 2 || (PolicyOf(spec).changes_release() && !spec.rollout().catches_up());
     if (is_needed) newest_first.push_back(began.operation_id());
     return ++seen < kMaxMissedOperations && (!is_first_start || newest_first.size() < 2 + kEarlierDeployments);
   });

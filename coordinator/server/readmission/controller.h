@@ -14,7 +14,7 @@
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/stores.h"
 #include "coordinator/readmission/decide.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/server/agent/agents.h"
 #include "proto/fleet.pb.h"
 

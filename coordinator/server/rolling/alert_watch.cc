@@ -24,7 +24,7 @@ std::string QueryProblem(const v1::AlertsDescription& alerts, absl::string_view 
 
 // Returns the nodes to put in place of "${node}". The empty name stands for no node.
 std::set<std::string> NodesToQuery(const Operation& operation, const ClusterView& view) {
-  if (!WatchesAlerts(operation.spec, view.description)) return {};
+  if (!WatchesAlerts(operation.policy, view.description)) return {};
   std::set<std::string> nodes = {""};
   if (!MentionsNode(view.description.alerts().stop_on())) return nodes;
   if (operation.alert_baseline.has_value()) {

@@ -15,8 +15,8 @@
 #include "coordinator/core/core_loop.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/probe/alert_query.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/operation_input.h"
 
 namespace jettyfleet {
 

@@ -8,13 +8,14 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/plan/remedy.h"
 #include "coordinator/rolling/gate/gate.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/prediction/leaving_addresses.h"
 #include "coordinator/rolling/prediction/predicted_harm.h"
 #include "coordinator/rolling/prediction/prediction.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/visit_order.h"
-#include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -30,6 +31,7 @@ std::vector<GateProblem> GateNow(const v1::DrillSpec& spec, ClusterView view, co
   Operation operation;
   operation.id = id;
   operation.spec = spec;
+  operation.policy = PolicyOf(spec);
   for (auto& [name, host] : view.nodes) {
     v1::CibEntryFact* const lock = host.report.mutable_cib()->add_ours();
     lock->set_kind(v1::CibEntryFact::KIND_LOCK);
@@ -52,7 +54,7 @@ void DryRunDesk::DryRun(v1::DrillSpec spec, v1::DryRunDrillResponse* response, D
   v1::DrillSpec aimed = spec;
   const HostView* const dc = DcView(view);
   if (TraitsOf(spec).aimed_at_dc && dc != nullptr) aimed.add_nodes(dc->host);
-  absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(aimed, view);
+  absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(aimed, PolicyOf(aimed), view);
   if (!visits.ok()) return done(visits.status());
   const absl::Time now = clock_.WallNow();
   Run run;
@@ -97,7 +99,7 @@ bool DryRunDesk::Ask(uint64_t number, Run* run) {
     visit->mutable_predicted()->set_error("there is currently no DC with quorum");
     return false;
   }
-  const auto look = PredictionRequest(run->spec, dc->report.cluster(), *resource, visit->node());
+  const auto look = PredictionRequest(PolicyOf(run->spec), dc->report.cluster(), *resource, visit->node());
   if (!look.has_value()) return false;
   v1::Action action;
   *action.mutable_predict_transition() = *look;
@@ -124,7 +126,7 @@ void DryRunDesk::TryRemedies(uint64_t number, v1::PredictTransition look) {
   Run& run = runs_.at(number);
   const ClusterView& view = *registry_.Find(run.spec.cluster());
   v1::PlannedVisit* const visit = run.response->mutable_visits(run.visit);
-  const auto remedy = NextRemedyToTry(run.spec, view, visit->predicted(), /*has_begun=*/false);
+  const auto remedy = NextRemedyToTry(run.spec, PolicyOf(run.spec), view, visit->predicted(), /*has_begun=*/false);
   if (remedy.has_value() && clock_.WallNow() < run.trials_end_at) {
     *look.mutable_remedy() = *remedy;
     v1::Action action;
@@ -136,7 +138,7 @@ void DryRunDesk::TryRemedies(uint64_t number, v1::PredictTransition look) {
     const std::string name = absl::StrCat(visit->node(), "/remedy-", visit->predicted().trials_size());
     if (agents_.Look(view, QuorateDc(view), run.id, name, action, kRemedyTrialTimeout, answered)) return;
   }
-  const std::string harm = PredictedHarm(run.spec, view, visit->predicted(), /*has_begun=*/false);
+  const std::string harm = PredictedHarm(run.spec, PolicyOf(run.spec), view, visit->predicted(), /*has_begun=*/false);
   if (!harm.empty()) visit->add_gate(harm);
   AskNext(number);
 }

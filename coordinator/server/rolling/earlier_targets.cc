@@ -38,8 +38,7 @@ absl::Status RecallEarlierTargets(NoteStore& notes, Registry* registry) {
   }
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
     const std::pair<std::string, std::string> entry = absl::StrSplit(line, absl::MaxSplits(' ', 1));
-    if (ClusterView* const view = registry->Find(entry.first); view != nullptr)
-      view->earlier_targets.insert(entry.second);
+    registry->AddEarlierTarget(entry.first, entry.second);
   }
   return absl::OkStatus();
 }

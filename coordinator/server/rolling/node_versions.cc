@@ -8,8 +8,8 @@
 #include "common/archive/release_kind.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/readmission/release_status.h"
-#include "coordinator/rolling/rollout/archive_place.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/archive_place.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -125,7 +125,7 @@ v1::VersionChange NodeVersions::ChangeOfRollback(const v1::DrillSpec& rollback) 
   v1::VersionChange change = rollback.versions();
   std::set<std::string> restored;
   for (const std::string& node : rollback.nodes()) {
-    const auto found = releases_by_digest_.find(ContentFor(rollback, node));
+    const auto found = releases_by_digest_.find(ContentFor(rollback, node, rollback.rollout().target()));
     if (found == releases_by_digest_.end()) return change;
     restored.insert(found->second.version);
   }

@@ -17,14 +17,16 @@
 #include "coordinator/history/seconds_keeper.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/probe/traffic_requests.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/traffic_window.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/real_traffic/real_traffic_watch.h"
-#include "coordinator/rolling/report.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollback_summary.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rolling/traffic_window.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/server/outlet/change_outlet.h"
 
@@ -239,7 +241,7 @@ absl::Status OperationDesk::Start(v1::DrillSpec spec, std::string* operation_id)
       return absl::InvalidArgumentError("--despite-alerts is for rollouts, and needs a reason; add --why TEXT");
     }
     spec.clear_versions();
-    if (ChangesArchive(spec) && !spec.rollout().version().empty())
+    if (PolicyOf(spec).changes_release() && !spec.rollout().version().empty())
       *spec.mutable_versions() = version_source_(view, spec);
   } else if (spec.has_versions()) {
     *spec.mutable_versions() = version_source_(view, spec);
@@ -269,7 +271,7 @@ absl::Status OperationDesk::StartFollowing(const v1::DrillSpec& spec, const std:
 }
 
 absl::Status OperationDesk::Begin(v1::DrillSpec spec, const std::string& operation_id, ClusterClaims::Claim claim) {
-  MarkSuspectNodes(*registry_.Find(spec.cluster()), &spec);
+  MarkSuspectNodes(*registry_.Find(spec.cluster()), PolicyOf(spec), &spec);
   const v1::JournalRecord began =
       OperationBeganRecord({clock_.WallNow(), operation_id, spec.cluster(), spec.who(), spec.why()}, spec);
   auto running = std::make_unique<Running>(*this, std::move(claim));
@@ -360,7 +362,7 @@ absl::Status OperationDesk::Recall(const std::string& cluster, const std::functi
 absl::Status OperationDesk::Get(const std::string& cluster, const std::string& operation_id,
                                 v1::OperationReport* report) const {
   if (const absl::Status read = ReadReport(cluster, operation_id, report); !read.ok()) return read;
-  if (!report->has_ended_at() || !ChangesArchive(report->spec())) return absl::OkStatus();
+  if (!report->has_ended_at() || !PolicyOf(report->spec()).changes_release()) return absl::OkStatus();
   std::string rollback_id;
   const absl::Status searched =
       journal_.ReadBeginnings(report->spec().cluster(), 0, [&](const v1::JournalRecord& newer) {

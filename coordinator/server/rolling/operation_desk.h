@@ -15,7 +15,7 @@
 #include "coordinator/journal/stores.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/rolling/duration/estimate.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/rpc/response_stream.h"
 #include "coordinator/server/agent/agent_desk.h"
 #include "coordinator/server/desk.h"

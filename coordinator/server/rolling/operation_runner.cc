@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/apply.h"
 
 namespace jettyfleet {
 namespace {

@@ -16,8 +16,8 @@
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/rolling/decide.h"
-#include "coordinator/rolling/operation.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/model/operation_input.h"
 #include "coordinator/server/outlet/change_outlet.h"
 #include "coordinator/server/rolling/decision_log.h"
 

@@ -10,7 +10,8 @@
 #include "absl/strings/str_cat.h"
 #include "common/random.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/served_release.h"
 
 namespace jettyfleet {
@@ -79,7 +80,7 @@ void CompareRelease(Agents& agents, const ClusterView& view, const v1::DrillSpec
   for (const std::string& node : nodes) {
     comparison->files[node].resize(parts.size());
     for (std::size_t part = 0; part < parts.size(); ++part) {
-      v1::Action action = ComparisonOf(view, catch_up, node, parts[part]);
+      v1::Action action = ComparisonOf(view, catch_up, PolicyOf(catch_up), node, parts[part]);
       // Staging lets the reinstalled node adopt a configuration that it already has.
       if (node == catch_up.nodes(0)) action.mutable_stage_archive()->clear_only_compare();
       const auto on_answer = [comparison, node, part](const v1::ActionResult& result) {
@@ -99,7 +100,7 @@ void ReadDigestInPlace(Agents& agents, const ClusterView& view, const v1::DrillS
     if (SaysWhatIsInPlace(result)) return done(result.archive().in_place_sha256());
     done(absl::UnavailableError(absl::StrCat("its release could not be read: ", WhyUnread(result))));
   };
-  const v1::Action action = ComparisonOf(view, catch_up, node, PartsOf(catch_up.rollout()).front());
+  const v1::Action action = ComparisonOf(view, catch_up, PolicyOf(catch_up), node, PartsOf(catch_up.rollout()).front());
   if (!agents.Look(view, node, "verify-" + RandomHex(12), "stage", action, kComparisonTimeout, on_answer))
     on_answer({});
 }

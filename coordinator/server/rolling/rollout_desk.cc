@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "common/archive/archive_name.h"
@@ -18,14 +19,15 @@
 #include "coordinator/fleet/quarantine.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/readmission/deployments.h"
-#include "coordinator/rolling/rollout/archive_place.h"
+#include "coordinator/rolling/model/archive_place.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/continuation.h"
-#include "coordinator/rolling/rollout/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
-#include "coordinator/rolling/scenario.h"
 #include "coordinator/rolling/spec.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/server/rolling/release_comparison.h"
@@ -47,12 +49,11 @@ absl::Status CheckNames(const v1::RolloutSpec& rollout) {
   return absl::OkStatus();
 }
 
-// A rollout has the fields of its first part itself. Calls `change(part)` for it and for each further one, in the order
-// of PartsOf.
-template <typename Change>
-void ForEachPart(v1::RolloutSpec* rollout, Change change) {
-  change(*rollout);
-  for (v1::RolloutPart& part : *rollout->mutable_also()) change(part);
+// Calls `change` for each part of the release, in the order of PartsOf.
+void ForEachPart(v1::RolloutSpec* rollout, absl::FunctionRef<void(v1::RolloutPart&)> change) {
+  std::vector<v1::RolloutPart> parts = PartsOf(*rollout);
+  absl::c_for_each(parts, change);
+  SetParts(parts, rollout);
 }
 
 // Digests, kinds and sizes, in the order of PartsOf.
@@ -63,7 +64,7 @@ absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& e
     if (entry->cannot_go_back()) rollout->set_cannot_go_back(true);
   }
   auto entry = entries.begin();
-  ForEachPart(rollout, [&entry](auto& part) {
+  ForEachPart(rollout, [&entry](v1::RolloutPart& part) {
     part.set_sha256((*entry)->sha256());
     part.set_kind(ReleaseKindOf(**entry));
     part.set_size((*entry++)->size());
@@ -78,7 +79,9 @@ absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& e
 }
 
 // A rollout of an archive, or what took one back.
-bool ChangesRelease(const v1::DrillSpec& spec) { return ChangesArchive(spec) && !spec.rollout().catches_up(); }
+bool ChangesRelease(const v1::DrillSpec& spec) {
+  return PolicyOf(spec).changes_release() && PolicyOf(spec).release != Policy::Release::kOfServingNodes;
+}
 
 // A node that has missed a rollout leaves files behind if that rollout was allowed to.
 bool WasAllowedToLeaveFiles(const v1::ListOperationsResponse& earlier, const v1::RolloutSpec& catch_up) {
@@ -103,7 +106,7 @@ void FillKindsOfTargets(const v1::ListOperationsResponse& earlier, const v1::Res
     if (rollout.state() != v1::OPERATION_STATE_PASSED) continue;
     for (const v1::RolloutPart& part : PartsOf(rollout.spec().rollout())) kinds[part.target()] = ReleaseKindOf(part);
   }
-  ForEachPart(spec->mutable_rollout(), [&kinds](auto& part) { part.set_kind(kinds[part.target()]); });
+  ForEachPart(spec->mutable_rollout(), [&kinds](v1::RolloutPart& part) { part.set_kind(kinds[part.target()]); });
 }
 
 }  // namespace
@@ -111,17 +114,15 @@ void FillKindsOfTargets(const v1::ListOperationsResponse& earlier, const v1::Res
 void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolved resolved) {
   spec.set_scenario(v1::SCENARIO_ROLLOUT);
   v1::RolloutSpec* const rollout = spec.mutable_rollout();
-  rollout->clear_sha256();
-  rollout->clear_size();
+  ForEachPart(rollout, [](v1::RolloutPart& part) {
+    part.clear_sha256();
+    part.clear_size();
+  });
   rollout->clear_rolls_back();
   rollout->clear_back_to();
   rollout->clear_catches_up();
   if (rollout->has_task()) ChooseForTask(&spec);
   if (rollout->has_task() || rollout->restart_only()) return resolved(absl::OkStatus(), std::move(spec));
-  for (v1::RolloutPart& part : *rollout->mutable_also()) {
-    part.clear_sha256();
-    part.clear_size();
-  }
   if (const absl::Status checked = CheckNames(*rollout); !checked.ok()) return resolved(checked, std::move(spec));
   archives_.loop().Post([this, spec = std::move(spec), holder, resolved = std::move(resolved)]() mutable {
     std::vector<absl::StatusOr<v1::ArchiveEntry>> entries;
@@ -145,17 +146,17 @@ absl::Status RolloutDesk::Place(const std::vector<absl::StatusOr<v1::ArchiveEntr
                                 v1::DrillSpec* spec) const {
   const ClusterView* const view = registry_.Find(spec->cluster());
   if (view == nullptr) return absl::OkStatus();  // whoever begins says so
-  v1::RolloutSpec* const rollout = spec->mutable_rollout();
+  std::vector<v1::RolloutPart> parts = PartsOf(spec->rollout());
   for (std::size_t i = 0; i < entries.size(); ++i) {
     const v1::ArchiveEntry& entry = *entries[i];
-    std::string* const target =
-        i == 0 ? rollout->mutable_target() : rollout->mutable_also(static_cast<int>(i) - 1)->mutable_target();
+    std::string* const target = parts[i].mutable_target();
     if (target->empty() && entry.configuration()) {
       absl::StatusOr<std::string> place = ConfigurationPlaceOf(view->description, spec->resource(), entry.name());
       if (!place.ok()) return place.status();
       *target = *std::move(place);
     }
   }
+  SetParts(parts, spec->mutable_rollout());
   return absl::OkStatus();
 }
 
@@ -195,10 +196,10 @@ void RolloutDesk::Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRollou
     const ClusterView& view = *registry_.Find(found.cluster());
     FillDefaults(view, &found);
     if (const absl::Status valid = CheckSpec(view.description, found); !valid.ok()) return done(valid);
-    absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(found, view);
+    absl::StatusOr<std::vector<v1::PlannedVisit>> visits = PlanVisits(found, PolicyOf(found), view);
     if (!visits.ok()) return done(visits.status());
     for (v1::PlannedVisit& visit : *visits) *response->add_visits() = std::move(visit);
-    for (std::string& node : NodesHeldBack(found, view)) response->add_held_back(std::move(node));
+    for (std::string& node : NodesHeldBack(found, PolicyOf(found), view)) response->add_held_back(std::move(node));
     response->set_fewer_at_once(FewerAtOnce(found, view));
     response->set_unseen_balancer(UnseenBalancer(view.description, found.resource()));
     *response->mutable_spec() = std::move(found);
@@ -209,7 +210,7 @@ void RolloutDesk::Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRollou
       }
       const ClusterView& now = *registry_.Find(response->spec().cluster());
       const auto answered = [done] { done(absl::OkStatus()); };
-      if (HasTask(response->spec())) return AskTaskPlans(agents_, now, id, response, answered);
+      if (PolicyOf(response->spec()).runs_task) return AskTaskPlans(agents_, now, id, response, answered);
       AskForChanges(agents_, now, id, compare_archives, response, answered);
     });
   });
@@ -283,7 +284,7 @@ absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const 
     if (const absl::Status current = CheckMayResume(rollout, view->deployments); !current.ok()) return current;
   }
   // A task cures no node, so its gate would only wait for the quarantine to end.
-  if (const ClusterView* const view = registry_.Find(rollout.cluster); view != nullptr && HasTask(*spec)) {
+  if (const ClusterView* const view = registry_.Find(rollout.cluster); view != nullptr && rollout.policy.runs_task) {
     for (const v1::QuarantinedNode& node : view->quarantined) {
       if (!node.problem().empty() && !node.has_clients())
         return absl::FailedPreconditionError(DescribeQuarantine(node));
@@ -449,7 +450,7 @@ void RolloutDesk::ResolveCatchUp(const std::string& cluster, const HeldBackNode&
   if (resource != nullptr) FillKindsOfTargets(earlier, *resource, &spec);
   spec.mutable_rollout()->set_leave_files_behind(WasAllowedToLeaveFiles(earlier, spec.rollout()));
   archives_.loop().Post([this, spec = std::move(spec), done = std::move(done)]() mutable {
-    ForEachPart(spec.mutable_rollout(), [this](auto& part) {
+    ForEachPart(spec.mutable_rollout(), [this](v1::RolloutPart& part) {
       const absl::StatusOr<v1::ArchiveEntry> entry = archives_.FindContent(part.sha256());
       // Where it is no longer kept, the node may have it lying there.
       if (!entry.ok()) return;
@@ -471,7 +472,7 @@ absl::Status RolloutDesk::Resume() {
       return absl::DataLossError(found.message());
     }
     registry_.Expect(rollout.cluster);
-    NoteRelease(rollout, &registry_.Find(rollout.cluster)->new_releases);
+    UpdateNewReleases(rollout);
   }
   const auto newest = operations_.Newest(absl::InfinitePast(), [](const v1::DrillSpec&) { return true; });
   if (!newest.ok()) return newest.status();
@@ -507,7 +508,7 @@ void RolloutDesk::NameConfigurations(v1::DrillSpec* back) const {
     }
     return version;
   };
-  ForEachPart(rollout, [&version_at](auto& part) {
+  ForEachPart(rollout, [&version_at](v1::RolloutPart& part) {
     if (IsConfigurationPart(part)) part.set_version(version_at(part.target()));
   });
 }
@@ -529,10 +530,16 @@ void RolloutDesk::FollowUp(const Operation& ended) {
                         "; run 'jettyfleet rollout rollback ", ended.id, "'"));
 }
 
+void RolloutDesk::UpdateNewReleases(const Operation& operation) {
+  const ClusterView* const view = registry_.Find(operation.cluster);
+  if (view == nullptr) return;
+  std::map<std::string, ClusterView::NewRelease> releases = view->new_releases;
+  NoteRelease(operation, &releases);
+  registry_.SetNewReleases(operation.cluster, std::move(releases));
+}
+
 void RolloutDesk::OnOperation(const Operation& operation) {
-  if (ClusterView* const view = registry_.Find(operation.cluster); view != nullptr) {
-    NoteRelease(operation, &view->new_releases);
-  }
+  UpdateNewReleases(operation);
   if (operation.end.has_value()) FollowUp(operation);
   std::vector<std::string> contents = ContentsOf(operation.spec.rollout());
   // A node unpacks a tree again if the one that it goes back to is damaged.

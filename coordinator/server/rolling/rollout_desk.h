@@ -8,7 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/server/agent/agents.h"
 #include "coordinator/server/archive/archive_desk.h"
@@ -78,6 +78,7 @@ class RolloutDesk : public Desk {
   // Adds the nodes to a continuation that were left out of its earlier parts, and have caught up with the old release.
   void AddNodesThatCaughtUp(const Operation& rollout, v1::DrillSpec* continuation) const;
   void FollowUp(const Operation& ended);
+  void UpdateNewReleases(const Operation& operation);
   // Gives a rollback's configurations the version that they go back to; none where nodes had them by themselves.
   void NameConfigurations(v1::DrillSpec* back) const;
   // FAILED_PRECONDITION: rollout `id` went on as another, which `command` is to name instead.

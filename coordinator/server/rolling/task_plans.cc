@@ -7,9 +7,10 @@
 #include "absl/strings/str_cat.h"
 #include "common/archive/release_kind.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -87,7 +88,8 @@ void AskTaskPlans(Agents& agents, const ClusterView& view, const std::string& id
 void AskForChanges(Agents& agents, const ClusterView& view, const std::string& id, bool compare_archives,
                    v1::PlanRolloutResponse* response, std::function<void()> done) {
   const auto all = std::shared_ptr<void>(nullptr, [done = std::move(done)](void*) { done(); });
-  if (!ChangesArchive(response->spec())) return;
+  const Policy& policy = PolicyOf(response->spec());
+  if (!policy.changes_release()) return;
   for (int i = 0; i < response->visits_size(); ++i) {
     v1::PlannedVisit* const visit = response->mutable_visits(i);
     int number = 0;
@@ -101,7 +103,7 @@ void AskForChanges(Agents& agents, const ClusterView& view, const std::string& i
         }
       }
       v1::Action action;
-      *action.mutable_stage_archive() = StagingOf(view, response->spec(), visit->node(), part);
+      *action.mutable_stage_archive() = StagingOf(view, response->spec(), policy, visit->node(), part);
       action.mutable_stage_archive()->set_only_compare(true);
       const auto answered = [part, visit, all](const v1::ActionResult& result) { AddComparison(part, result, visit); };
       const std::string name = absl::StrCat(visit->node(), "/compare-", number);

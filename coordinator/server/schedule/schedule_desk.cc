@@ -132,10 +132,8 @@ void ScheduleDesk::Keep(const std::string& name, Cluster* cluster) {
 }
 
 void ScheduleDesk::ShowPasses(const std::string& name, const Cluster& cluster) {
-  ClusterView* const view = registry_.Find(name);
-  if (view == nullptr) return;
   const auto& passes = cluster.scheduler.memory().passes();
-  view->passed_drills.assign(passes.begin(), passes.end());
+  registry_.SetPassedDrills(name, {passes.begin(), passes.end()});
 }
 
 void ScheduleDesk::KeepTimetable() {

@@ -12,7 +12,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "coordinator/journal/stores.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "coordinator/schedule/calendar_event.h"
 #include "coordinator/schedule/scheduler.h"
 #include "coordinator/server/desk.h"

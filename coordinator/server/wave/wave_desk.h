@@ -12,7 +12,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "coordinator/journal/stores.h"
-#include "coordinator/rolling/operation_news.h"
+#include "coordinator/rolling/report/operation_news.h"
 #include "coordinator/server/desk.h"
 #include "coordinator/server/wave/wave_store.h"
 #include "coordinator/wave/fleet_run.h"

@@ -12,6 +12,7 @@
 #include "proto/backup.pb.h"
 #include "proto/fleet.pb.h"
 #include "proto/schedule.pb.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
@@ -83,7 +84,7 @@ TEST_F(AccessJudgeTest, OnlyWhoMayDeployReturnsAFailedNodeWithoutATest) {
   request.set_cluster("t1");
   request.set_node("node-01");
   EXPECT_FALSE(May("ci", "ReturnNode", request));
-  v1::QuarantinedNode& quarantine = registry_.Find("t1")->quarantined.emplace_back();
+  v1::QuarantinedNode& quarantine = Editable(registry_.Find("t1"))->quarantined.emplace_back();
   quarantine.set_node("node-01");
   quarantine.set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);
   EXPECT_TRUE(May("ci", "ReturnNode", request));

@@ -5,6 +5,7 @@
 
 #include <string>
 
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/route/routed_view.h"
 
 namespace jettyfleet {
@@ -47,14 +48,15 @@ TEST_F(ServerOwnerTest, TwoClustersMayHaveDifferentServersOfOneBackend) {
 
 TEST_F(ServerOwnerTest, NodesOfOneNameInTwoClustersAreTwoLoadBalancers) {
   for (const char* const cluster : {"c", "copy"}) {
-    for (const char* const host : {"lb-01", "lb-02"}) registry_.Find(cluster)->nodes[host].also_balancer = true;
+    for (const char* const host : {"lb-01", "lb-02"})
+      Editable(registry_.Find(cluster))->nodes[host].also_balancer = true;
   }
   EXPECT_EQ(Problem(copy_), "");
 }
 
 TEST_F(ServerOwnerTest, OfTwoStoredDescriptionsTheOneThatItLeadsToKeepsIt) {
   *registry_.Find("copy") = RoutedView();
-  registry_.Find("copy")->description = copy_;
+  Editable(registry_.Find("copy"))->description = copy_;
   EXPECT_NE(Problem(copy_), "");
   EXPECT_EQ(Problem(registry_.Find("c")->description), "");
 }

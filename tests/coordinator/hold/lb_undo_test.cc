@@ -11,6 +11,7 @@
 #include "coordinator/change/route_runs.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/decide.h"
+#include "coordinator/rolling/procedure/apply.h"
 #include "tests/coordinator/apply/scripted_cluster.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 

@@ -7,7 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/scenario.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/spec.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 

@@ -3,6 +3,7 @@
 
 #include "common/proto_time.h"
 #include "coordinator/notice/notices.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/verify/described_cluster.h"
 
 namespace jettyfleet {
@@ -56,6 +57,7 @@ TEST(VisitNoticesTest, ANodeThatIsOutByHandIsNotBackWithItsVisit) {
   operation.id = "ro-1";
   operation.cluster = "blue";
   *operation.spec.mutable_rollout()->mutable_task()->mutable_by_hand() = ToProto(absl::Hours(4));
+  operation.policy = PolicyOf(operation.spec);
   operation.visits.push_back({.node = "node-02", .step = v1::NODE_STEP_LEAVE});
   v1::MaintenanceFact* const task = view.nodes["node-02"].report.mutable_maintenance();
   task->set_operation_id("ro-1");

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "coordinator/server/readmission/controller.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/coordinator/fake_agents.h"
@@ -27,7 +28,7 @@ class HoldFixture : public testing::Test {
 
   HoldFixture();
 
-  ClusterView& view() { return *registry_->Find("c"); }
+  ClusterView& view() { return *Editable(registry_->Find("c")); }
   v1::ResourceDescription& resource() { return *view().description.mutable_resources(0); }
   v1::CibFact& cib() { return *view().nodes.at("node-02").report.mutable_cib(); }
   v1::HostReport& balancer() { return view().load_balancers.at("lb-01").report; }

@@ -127,7 +127,7 @@ TEST_F(NodeReleaseTest, ACatchUpBeginsOnceForEachNodeAndRelease) {
   HoldThirdNodeBack();
   Pass(absl::Minutes(5));
   ASSERT_THAT(work_, SizeIs(1));
-  EXPECT_EQ(work_[0].node.target, "/srv/web.war");
+  EXPECT_EQ(work_[0].node.parts[0].target, "/srv/web.war");
   EXPECT_THAT(events_, IsEmpty());
   rule().set_allowed(0, "def");
   Pass(absl::Seconds(3));
@@ -140,7 +140,7 @@ TEST_F(NodeReleaseTest, AConfigurationAloneIsCaughtUpWithToo) {
   rule().set_mark("jettyfleet-release-web-jetty9");
   HoldThirdNodeBack();
   Pass(absl::Seconds(3));
-  EXPECT_EQ(work_.at(0).node.target, "/etc/jetty9");
+  EXPECT_EQ(work_.at(0).node.parts[0].target, "/etc/jetty9");
 }
 
 TEST_F(NodeReleaseTest, WhileTwoReleasesServeANodeGetsTheOneThatMostOfThemHave) {
@@ -148,7 +148,7 @@ TEST_F(NodeReleaseTest, WhileTwoReleasesServeANodeGetsTheOneThatMostOfThemHave) 
   rule().add_allowed("abc");
   HoldThirdNodeBack();
   Pass(absl::Seconds(3));
-  EXPECT_EQ(work_.at(0).node.sha256, "abc");
+  EXPECT_EQ(work_.at(0).node.parts[0].sha256, "abc");
 }
 
 TEST_F(NodeReleaseTest, ACatchUpBeginsAgainAtOnceForANodeThatServedMeanwhile) {

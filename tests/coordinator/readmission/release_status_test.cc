@@ -6,7 +6,8 @@
 
 #include "common/deployments.h"
 #include "coordinator/readmission/deployments.h"
-#include "coordinator/rolling/report.h"
+#include "coordinator/rolling/procedure/procedures.h"
+#include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
@@ -49,6 +50,7 @@ class ReleaseStatusTest : public testing::Test {
     Operation rollback;
     rollback.id = "d-1-back";
     rollback.spec = *RollbackOf(rollout_);
+    rollback.policy = PolicyOf(rollback.spec);
     rollback.end.emplace().set_state(state);
     return rollback;
   }
@@ -141,12 +143,12 @@ TEST_F(ReleaseStatusTest, RollingBackTwiceGoesBackTwoGoodDeployments) {
 TEST_F(ReleaseStatusTest, ARollbackThatRestoresAFailedReleaseTestsIt) {
   Record(rollout_);
   v1::DrillSpec rollback = *RollbackOf(rollout_);
-  MarkSuspectNodes(view_, &rollback);
+  MarkSuspectNodes(view_, PolicyOf(rollback), &rollback);
   EXPECT_THAT(rollback.rollout().suspect_nodes(), IsEmpty());
 
   rollback.mutable_rollout()->set_rolls_back("d-2");
   rollback.mutable_rollout()->mutable_back_to(0)->set_sha256(kRolledOut);
-  MarkSuspectNodes(view_, &rollback);
+  MarkSuspectNodes(view_, PolicyOf(rollback), &rollback);
   EXPECT_THAT(rollback.rollout().suspect_nodes(), ElementsAre(rollback.rollout().back_to(0).node()));
 }
 

@@ -5,6 +5,7 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/prediction/leaving_addresses.h"
 #include "coordinator/rolling/prediction/predicted_harm.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {
@@ -131,8 +132,8 @@ TEST(AddressMoveTest, ItsRuleIsNotTheNodesOwn) {
 TEST(AddressMoveTest, NowhereToGoIsHarm) {
   ClusterView view = HealthyView();
   PutAddress(&view, "node-01");
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view, AddressGoes("node-03"), false), "");
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view, AddressGoes(""), false),
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view, AddressGoes("node-03"), false), "");
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view, AddressGoes(""), false),
               testing::HasSubstr("vip (10.99.0.50) would run nowhere"));
   HostView& balancer = view.load_balancers["node-01"];
   balancer.connected = true;

@@ -9,6 +9,8 @@
 
 #include "coordinator/rolling/alerts/alert_rules.h"
 #include "coordinator/rolling/decide.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {
@@ -25,6 +27,7 @@ class AlertsTest : public testing::Test {
     operation_ = OperationFrom(Visiting(v1::NODE_STEP_GATE), Noon());
     operation_.spec.set_scenario(v1::SCENARIO_ROLLOUT);
     operation_.spec.mutable_rollout()->set_restart_only(true);
+    operation_.policy = PolicyOf(operation_.spec);
   }
 
   // Decides and applies the decisions, after the gate's deadline, until nothing more is recorded.
@@ -96,12 +99,12 @@ TEST_F(AlertsTest, RollbacksAndCatchUpsAreNotWatched) {
   v1::ClusterDescription description;
   description.mutable_alerts()->set_stop_on("query");
   v1::DrillSpec spec = operation_.spec;
-  EXPECT_TRUE(WatchesAlerts(spec, description));
+  EXPECT_TRUE(WatchesAlerts(PolicyOf(spec), description));
   spec.mutable_rollout()->set_catches_up(true);
-  EXPECT_FALSE(WatchesAlerts(spec, description));
+  EXPECT_FALSE(WatchesAlerts(PolicyOf(spec), description));
   spec = operation_.spec;
   spec.mutable_rollout()->set_rolls_back("ro-1");
-  EXPECT_FALSE(WatchesAlerts(spec, description));
+  EXPECT_FALSE(WatchesAlerts(PolicyOf(spec), description));
 }
 
 TEST_F(AlertsTest, TheNodeChangedLastIsOneThatIsInRotationAgain) {

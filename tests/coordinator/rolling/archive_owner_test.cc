@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "coordinator/rolling/rollout/archive_place.h"
+#include "coordinator/rolling/model/archive_place.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,5 +1,3 @@
-#include "coordinator/rolling/rollout/visit_order.h"
-
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -7,6 +5,9 @@
 #include <set>
 #include <string>
 #include <vector>
+
+#include "coordinator/rolling/procedure/procedures.h"
+#include "coordinator/rolling/rollout/visit_order.h"
 
 namespace jettyfleet {
 namespace {
@@ -82,17 +83,18 @@ INSTANTIATE_TEST_SUITE_P(Rows, MostAtOnceTest,
 TEST(NextTogether, CanariesGoOneAfterTheOther) {
   v1::DrillSpec spec;
   spec.mutable_rollout()->set_canary_count(2);
-  EXPECT_THAT(NextTogether(spec, Nodes(5), 0, 3, "node-01", ""), ElementsAre("node-02"));
-  EXPECT_THAT(NextTogether(spec, Nodes(5), 2, 3, "node-01", ""), ElementsAre("node-02", "node-03", "node-04"));
-  EXPECT_THAT(NextTogether(spec, {"node-01"}, 4, 3, "node-01", ""), ElementsAre("node-01"));
+  EXPECT_THAT(NextTogether(spec, PolicyOf(spec), Nodes(5), 0, 3, "node-01", ""), ElementsAre("node-02"));
+  EXPECT_THAT(NextTogether(spec, PolicyOf(spec), Nodes(5), 2, 3, "node-01", ""),
+              ElementsAre("node-02", "node-03", "node-04"));
+  EXPECT_THAT(NextTogether(spec, PolicyOf(spec), {"node-01"}, 4, 3, "node-01", ""), ElementsAre("node-01"));
 }
 
 TEST(NextTogether, ARollbackKeepsTheOrderOfItsNodes) {
   v1::DrillSpec spec;
   for (const char* node : {"node-03", "node-01", "node-02"}) spec.add_nodes(node);
   spec.mutable_rollout()->set_rolls_back("ro-1");
-  EXPECT_THAT(NextTogether(spec, Nodes(3), 0, 2, "node-03", ""), ElementsAre("node-03", "node-01"));
-  EXPECT_THAT(NextTogether(spec, {"node-02"}, 2, 2, "node-03", ""), ElementsAre("node-02"));
+  EXPECT_THAT(NextTogether(spec, PolicyOf(spec), Nodes(3), 0, 2, "node-03", ""), ElementsAre("node-03", "node-01"));
+  EXPECT_THAT(NextTogether(spec, PolicyOf(spec), {"node-02"}, 2, 2, "node-03", ""), ElementsAre("node-02"));
 }
 
 }  // namespace

@@ -1,10 +1,11 @@
-#include "coordinator/rolling/gate/budget.h"
+#include "coordinator/rolling/traffic/budget.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -139,6 +140,7 @@ class SlowerThanBeforeTest : public testing::TestWithParam<SlowerCase> {};
 TEST_P(SlowerThanBeforeTest, IsToldByTheMedians) {
   Operation operation;
   operation.spec = EvictSpec();
+  operation.policy = PolicyOf(operation.spec);
   operation.spec.mutable_budget()->set_slower_percent(GetParam().percent);
   NodeVisit visit;
   visit.node = "node-01";

@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/hold/reach.h"
-#include "coordinator/rolling/operation_input.h"
+#include "coordinator/rolling/model/operation_input.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {

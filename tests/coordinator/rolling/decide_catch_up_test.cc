@@ -54,7 +54,7 @@ void HeldBack(ClusterView* view) { HoldBack(view, ""); }
 Records Begun() {
   v1::JournalRecord began = Began();
   v1::DrillSpec* const spec = began.mutable_operation_began()->mutable_spec();
-  const v1::DrillSpec made = CatchUpSpec({"node-03", "web", "/srv/app.war", kNew, ""});
+  const v1::DrillSpec made = CatchUpSpec({"node-03", "web", {{"/srv/app.war", kNew}}, ""});
   spec->set_scenario(made.scenario());
   *spec->mutable_nodes() = made.nodes();
   *spec->mutable_rollout() = made.rollout();
@@ -192,8 +192,8 @@ TEST(NodesToCatchUpTest, WhoIsHeldBackAndDown) {
   ASSERT_THAT(nodes, SizeIs(1));
   EXPECT_EQ(nodes[0].node, "node-03");
   EXPECT_EQ(nodes[0].resource, "web");
-  EXPECT_EQ(nodes[0].target, "/srv/app.war");
-  EXPECT_EQ(nodes[0].sha256, kNew);
+  EXPECT_EQ(nodes[0].parts[0].target, "/srv/app.war");
+  EXPECT_EQ(nodes[0].parts[0].sha256, kNew);
   EXPECT_EQ(nodes[0].has, kOld);
 }
 

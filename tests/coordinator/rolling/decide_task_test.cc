@@ -3,7 +3,8 @@
 
 #include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
-#include "coordinator/rolling/rollout/node_task.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/spec.h"
 #include "tests/coordinator/rolling/decide_case.h"
 

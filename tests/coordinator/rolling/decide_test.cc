@@ -2,7 +2,7 @@
 #include "coordinator/rolling/decide.h"
 
 #include "common/proto_time.h"
-#include "coordinator/rolling/procedure/step_context.h"
+#include "coordinator/rolling/interface/step_context.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {

@@ -8,6 +8,7 @@
 #include "common/proto_time.h"
 #include "coordinator/rolling/duration/estimate.h"
 #include "coordinator/rolling/duration/time_spent.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -40,6 +41,7 @@ Operation Restart(std::vector<NodeVisit> visits, int bake = 0) {
   operation.spec.set_scenario(v1::SCENARIO_ROLLOUT);
   operation.spec.mutable_rollout()->set_restart_only(true);
   *operation.spec.mutable_rollout()->mutable_bake() = ToProto(Seconds(bake));
+  operation.policy = PolicyOf(operation.spec);
   operation.began_at = Noon();
   operation.visits = std::move(visits);
   operation.audit_began_at = operation.visits.back().ended_at + Seconds(bake);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -28,6 +29,7 @@ TEST(Gate, RefusesToKillAUnitWithoutAMainProcess) {
   const auto judge = [&view](v1::Scenario scenario) {
     Operation operation = AtGate();
     operation.spec.set_scenario(scenario);
+    operation.policy = PolicyOf(operation.spec);
     return Describe(JudgeGate(operation, view, "node-01", GateScope::kBeforeVisit, Noon(), Noon()));
   };
   v1::UnitFact* const unit = view.nodes["node-01"].report.mutable_units(0);
@@ -87,6 +89,7 @@ TEST(Gate, TwoNodesWithoutFencingNeedSomebodysConsent) {
   const auto judge = [&view](v1::Scenario scenario, bool accepted) {
     Operation operation = AtGate();
     operation.spec.set_scenario(scenario);
+    operation.policy = PolicyOf(operation.spec);
     operation.spec.set_without_fencing(accepted);
     return Describe(JudgeGate(operation, view, "node-01", GateScope::kBeforeVisit, Noon(), Noon()));
   };
@@ -132,6 +135,7 @@ TEST(Gate, BeforeTheActThoseAlongWithItMayBeOut) {
 Operation Rollback() {
   Operation rollback = AtGate();
   rollback.spec.mutable_rollout()->set_rolls_back("ro-1");
+  rollback.policy = PolicyOf(rollback.spec);
   return rollback;
 }
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/apply.h"
 
 namespace jettyfleet {
 namespace {

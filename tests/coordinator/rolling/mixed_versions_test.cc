@@ -7,6 +7,7 @@
 #include <string>
 
 #include "agent/pacemaker/tool_facts.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/testing/files/fixture.h"
 
 namespace jettyfleet {
@@ -20,6 +21,7 @@ class MixedVersionsTest : public testing::Test {
   void RunTask() {
     operation_.spec.set_scenario(v1::SCENARIO_ROLLOUT);
     operation_.spec.mutable_rollout()->mutable_task()->set_name("os-update");
+    operation_.policy = PolicyOf(operation_.spec);
   }
 
   Operation operation_;
@@ -28,8 +30,10 @@ class MixedVersionsTest : public testing::Test {
 
 TEST_F(MixedVersionsTest, OnlyTheLastOlderNodeMustNotLeave) {
   operation_.spec.set_scenario(v1::SCENARIO_STANDBY);
+  operation_.policy = PolicyOf(operation_.spec);
   EXPECT_EQ(Refusal("node-01"), "");
   operation_.spec.set_scenario(v1::SCENARIO_NODE_CRASH);
+  operation_.policy = PolicyOf(operation_.spec);
   EXPECT_THAT(Refusal("node-01"), HasSubstr("would be unable to rejoin"));
   EXPECT_EQ(Refusal("node-02"), "");
   cluster_ = *ParseCrmMon(ClusterFixture("crm_mon-mixed-versions.xml"));

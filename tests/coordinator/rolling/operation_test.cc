@@ -1,4 +1,4 @@
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/rolling/procedure/apply.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/strings/str_split.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -141,7 +142,8 @@ TEST_P(PredictedHarmTest, IsJudgedByWhatInstancesDo) {
   const HarmCase& test = GetParam();
   v1::PredictedTransition predicted = test.leaves;
   *predicted.mutable_on_return() = test.returns;
-  const std::string harm = PredictedHarm(Spec(test.scenario, test.policy), view_, predicted, false);
+  const std::string harm = PredictedHarm(Spec(test.scenario, test.policy), PolicyOf(Spec(test.scenario, test.policy)),
+                                         view_, predicted, false);
   if (std::string(test.harm).empty()) {
     EXPECT_EQ(harm, "");
   } else {
@@ -154,12 +156,13 @@ INSTANTIATE_TEST_SUITE_P(Each, PredictedHarmTest, testing::ValuesIn(Harms()),
 
 TEST_F(PredictedHarmTest, WhatIsNotKnownIsNotHarmless) {
   v1::PredictedTransition predicted = Transition({"stop web node-01"}, kOthers);
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view_, predicted, false), "") << "an older agent knows of no return";
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false), "")
+      << "an older agent knows of no return";
   predicted.mutable_on_return()->set_error("crm_simulate: exit code 1");
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view_, predicted, false),
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
             "Pacemaker's reaction to the return of node-01 is unknown: crm_simulate: exit code 1");
   predicted.set_error("cannot read the CIB");
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view_, predicted, false),
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
             "Pacemaker's reaction to taking out node-01 is unknown: cannot read the CIB");
 }
 
@@ -168,14 +171,15 @@ TEST_F(PredictedHarmTest, TheMonitorsOwnSettingIsNamed) {
       view_.nodes["node-02"].report.mutable_cib()->mutable_primitives(0)->add_operations();
   monitor->set_name("monitor");
   monitor->set_on_fail("block");
-  EXPECT_THAT(PredictedHarm(Spec(v1::SCENARIO_UNIT_KILL, kStay), view_, Transition({}, kAll), false),
+  EXPECT_THAT(PredictedHarm(Spec(v1::SCENARIO_UNIT_KILL, kStay), PolicyOf(Spec(v1::SCENARIO_UNIT_KILL, kStay)), view_,
+                            Transition({}, kAll), false),
               HasSubstr(": its monitor has on-fail=block"));
 }
 
 // Adds a trial of the remedy that is asked for next. After it, the node would leave as `leaves` says.
 v1::RemedyTrial* TryNext(const v1::DrillSpec& spec, const ClusterView& view, const v1::PredictedTransition& leaves,
                          v1::PredictedTransition* predicted) {
-  const v1::Remedy remedy = NextRemedyToTry(spec, view, *predicted, false).value_or(v1::Remedy());
+  const v1::Remedy remedy = NextRemedyToTry(spec, PolicyOf(spec), view, *predicted, false).value_or(v1::Remedy());
   v1::RemedyTrial* const trial = predicted->add_trials();
   *trial->mutable_remedy() = remedy;
   for (const v1::RemedyStep& step : remedy.steps()) {
@@ -200,21 +204,22 @@ TEST_F(PredictedHarmTest, TheRemedyThatPreventsTheHarmIsNamed) {
   location->set_node("node-01");
   location->set_score("INFINITY");
   v1::PredictedTransition predicted = restarts;
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false), HasSubstr("no command is offered"));
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
+              HasSubstr("no command is offered"));
   EXPECT_THAT(TryNext(EvictSpec(), view_, restarts, &predicted)->commands(0), HasSubstr("INTERLEAVE"));
   v1::RemedyTrial* const deletion = TryNext(EvictSpec(), view_, harmless, &predicted);
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false),
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
               HasSubstr("constraint cli-prefer-web prefers node-01; run 'pcs KIND_DELETE_CONSTRAINT cli-prefer-web'"));
-  EXPECT_FALSE(NextRemedyToTry(EvictSpec(), view_, predicted, false).has_value());
+  EXPECT_FALSE(NextRemedyToTry(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false).has_value());
   *deletion->mutable_operations() = Transition({"stop db node-03"}, kAll).operations();
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false),
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
               testing::EndsWith("no command is offered: deleting constraint cli-prefer-web would stop db on node-03"));
 }
 
 TEST_F(PredictedHarmTest, WithoutATrialThatHelpsTheCauseIsUnknown) {
   const v1::PredictedTransition predicted =
       Transition({"stop web node-01", "stop web node-02", "start web node-02"}, kOthers);
-  const std::string harm = PredictedHarm(EvictSpec(), view_, predicted, false);
+  const std::string harm = PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false);
   EXPECT_THAT(harm, HasSubstr("the cause is unknown"));
   EXPECT_THAT(harm, testing::Not(HasSubstr("jettyfleet check")));
 }
@@ -222,11 +227,12 @@ TEST_F(PredictedHarmTest, WithoutATrialThatHelpsTheCauseIsUnknown) {
 TEST_F(PredictedHarmTest, ADemotionOnAnotherNodeIsHarm) {
   v1::PredictedTransition predicted = Transition({"stop web node-01"}, kOthers);
   *predicted.mutable_on_return() = Transition({"start web node-01", "demote db node-03", "promote db node-01"}, kAll);
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view_, predicted, false), "") << "it is promoted only while node-01 is out";
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false), "")
+      << "it is promoted only while node-01 is out";
   for (v1::InstanceFact& instance : *Dc(&view_)->mutable_instances()) {
     if (instance.resource() == "db") instance.set_role("Promoted");
   }
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false),
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
               StartsWith("Pacemaker would demote db on node-03 when node-01 comes back"));
 }
 
@@ -236,10 +242,11 @@ TEST_F(PredictedHarmTest, ANodeThatCannotBeEmptiedIsNotTakenOut) {
   v1::PredictedPlacement* const stays = predicted.add_placements();
   stays->set_resource("address");
   stays->add_nodes("node-01");
-  EXPECT_EQ(PredictedHarm(standby, view_, predicted, false), "") << "it is unmanaged, and holds nothing back";
+  EXPECT_EQ(PredictedHarm(standby, PolicyOf(standby), view_, predicted, false), "")
+      << "it is unmanaged, and holds nothing back";
   *predicted.mutable_placements(0) = Transition({}, kAll).placements(0);
   for (const v1::DrillSpec& spec : {standby, EvictSpec()}) {
-    EXPECT_THAT(PredictedHarm(spec, view_, predicted, false),
+    EXPECT_THAT(PredictedHarm(spec, PolicyOf(spec), view_, predicted, false),
                 StartsWith("Pacemaker would be unable to stop web on node-01, and address is unmanaged"));
   }
 }
@@ -247,26 +254,28 @@ TEST_F(PredictedHarmTest, ANodeThatCannotBeEmptiedIsNotTakenOut) {
 TEST_F(PredictedHarmTest, OnceItHasBegunAResourceOfOthersMayMove) {
   v1::PredictedTransition predicted = Transition({"stop web node-01", "stop db node-03", "start db node-02"}, kOthers);
   *predicted.mutable_on_return() = Transition({"start web node-01"}, kAll);
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, false), HasSubstr("would stop db on node-03"));
-  EXPECT_EQ(PredictedHarm(EvictSpec(), view_, predicted, true), "");
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, false),
+              HasSubstr("would stop db on node-03"));
+  EXPECT_EQ(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, true), "");
   v1::PrimitiveFact* const db = view_.nodes["node-02"].report.mutable_cib()->add_primitives();
   db->set_id("db");
   db->set_virtual_address("192.0.2.1");
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("db on node-03"))
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, true), HasSubstr("db on node-03"))
       << "clients connect there";
   predicted = Transition({"stop web node-01", "stop db node-03"}, kOthers);
   db->clear_virtual_address();
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("db on node-03")) << "it runs nowhere";
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, true), HasSubstr("db on node-03"))
+      << "it runs nowhere";
   predicted = Transition({"stop web node-01", "stop web node-02", "start web node-04"}, kOthers);
-  EXPECT_THAT(PredictedHarm(EvictSpec(), view_, predicted, true), HasSubstr("web on node-02"));
+  EXPECT_THAT(PredictedHarm(EvictSpec(), PolicyOf(EvictSpec()), view_, predicted, true), HasSubstr("web on node-02"));
 }
 
 TEST_F(PredictedHarmTest, ARollbackIsNotHeldUp) {
   v1::DrillSpec spec = Spec(v1::SCENARIO_ROLLOUT, kRequire);
   const v1::PredictedTransition predicted = Transition({"stop web node-02"}, {"node-03"});
-  EXPECT_NE(PredictedHarm(spec, view_, predicted, false), "");
+  EXPECT_NE(PredictedHarm(spec, PolicyOf(spec), view_, predicted, false), "");
   spec.mutable_rollout()->set_rolls_back("ro-1");
-  EXPECT_EQ(PredictedHarm(spec, view_, predicted, false), "");
+  EXPECT_EQ(PredictedHarm(spec, PolicyOf(spec), view_, predicted, false), "");
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 
 #include "coordinator/rolling/prediction/prediction.h"
 #include "coordinator/rolling/prediction/surprises.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/decide_case.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
@@ -46,7 +47,7 @@ TEST_P(Question, FollowsFromTheScenario) {
   spec.set_scenario(GetParam().scenario);
   spec.set_daemon(GetParam().daemon);
   ClusterView view = HealthyView();
-  const auto look = PredictionRequest(spec, *Dc(&view), view.description.resources(0), "node-03");
+  const auto look = PredictionRequest(PolicyOf(spec), *Dc(&view), view.description.resources(0), "node-03");
   ASSERT_EQ(look.has_value(), GetParam().cause != Look::CAUSE_UNSPECIFIED);
   if (!look.has_value()) return;
   EXPECT_EQ(look->cause(), GetParam().cause);
@@ -60,7 +61,8 @@ INSTANTIATE_TEST_SUITE_P(Each, Question, testing::ValuesIn(kQuestions),
 TEST(PredictionRequest, AnInstanceThatIsNotThereIsNotAskedFor) {
   ClusterView view = HealthyView();
   Dc(&view)->clear_instances();
-  EXPECT_FALSE(PredictionRequest(EvictSpec(), *Dc(&view), view.description.resources(0), "node-01").has_value());
+  EXPECT_FALSE(
+      PredictionRequest(PolicyOf(EvictSpec()), *Dc(&view), view.description.resources(0), "node-01").has_value());
 }
 
 // A visit of node-01 by evict, over and whole again; crm_simulate had said that its instance stops.
@@ -73,6 +75,7 @@ class SurprisesTest : public testing::Test {
     if (left_) records.push_back(Reached("node-01", v1::NODE_STEP_LEAVE));
     Operation operation = OperationFrom(records, Noon());
     operation.spec.set_scenario(scenario_);
+    operation.policy = PolicyOf(operation.spec);
     if (along_.has_value()) operation.visits.push_back(*along_);
     const OperationInput input;
     const StepContext context(operation, view_, input, Noon());

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/procedure/transitions.h"
-#include "coordinator/rolling/scenario.h"
 
 namespace jettyfleet {
 namespace {
@@ -62,18 +62,18 @@ TEST(Procedures, ADrillDrainsItsNodeUnlessTheFaultComesWithoutWarning) {
   for (int value = v1::Scenario_MIN; value <= v1::Scenario_MAX; ++value) {
     if (!v1::Scenario_IsValid(value)) continue;
     const v1::DrillSpec spec = SpecOfScenario(static_cast<v1::Scenario>(value));
-    if (!TraitsOf(spec).known) continue;
+    if (spec.scenario() == v1::SCENARIO_UNSPECIFIED) continue;
     ++scenarios;
     EXPECT_EQ(StepsInState(ProcedureOf(KindOf(spec)).per_node, v1::NODE_STEP_DRAIN).empty(),
-              TraitsOf(spec).without_warning)
+              PolicyOf(spec).injects_fault)
         << value;
   }
   EXPECT_GT(scenarios, 10);
 }
 
-TEST(Procedures, ARestartAndADeploymentHaveStepsForBrokenNodes) {
+TEST(Procedures, ARowThatRepairsBrokenNodesHasStepsForThem) {
   for (const Procedure& procedure : AllProcedures()) {
-    const bool repairs = procedure.kind == OperationKind::kRestart || procedure.kind == OperationKind::kDeploy;
+    const bool repairs = procedure.policy.repairs == Policy::Repairs::kBrokenNodes;
     EXPECT_EQ(procedure.per_broken_node.empty(), !repairs) << procedure.name;
   }
 }

@@ -7,8 +7,8 @@
 
 #include "absl/time/time.h"
 #include "common/proto_time.h"
-#include "coordinator/rolling/rollout/archive_place.h"
-#include "coordinator/rolling/rollout/release_content.h"
+#include "coordinator/rolling/model/archive_place.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -135,7 +135,7 @@ TEST(ReleasePartsTest, BothAreTakenBackInOneVisit) {
   const absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
   ASSERT_TRUE(back.ok()) << back.status();
   EXPECT_THAT(back->nodes(), ElementsAre("node-02", "node-01"));
-  EXPECT_EQ(ContentFor(*back, "node-01"), kBefore1);
+  EXPECT_EQ(ContentFor(*back, "node-01", "/srv/app.war"), kBefore1);
   EXPECT_EQ(ContentFor(*back, "node-01", "/etc/jetty9"), kConfigurationBefore);
 }
 
@@ -151,7 +151,7 @@ TEST(ReleasePartsTest, AConfigurationIsTakenBackBesideAnArchiveThatStayed) {
   const absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
   ASSERT_TRUE(back.ok()) << back.status();
   EXPECT_THAT(back->nodes(), ElementsAre("node-02", "node-01"));
-  EXPECT_EQ(ContentFor(*back, "node-01"), kRolledOut) << "it stays as it is";
+  EXPECT_EQ(ContentFor(*back, "node-01", "/srv/app.war"), kRolledOut) << "it stays as it is";
   EXPECT_EQ(ContentFor(*back, "node-01", "/etc/jetty9"), kConfigurationBefore);
 }
 
@@ -182,7 +182,7 @@ TEST(ReleasePartsTest, ANodeThatCaughtUpGoesBackWithAllParts) {
     absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
     AddCaughtUp(rollout, CaughtUp(also_archive), &*back);
     EXPECT_THAT(back->nodes(), ElementsAre("node-03", "node-02", "node-01"));
-    EXPECT_EQ(ContentFor(*back, "node-03"), also_archive ? kBefore2 : kRolledOut);
+    EXPECT_EQ(ContentFor(*back, "node-03", "/srv/app.war"), also_archive ? kBefore2 : kRolledOut);
     EXPECT_EQ(ContentFor(*back, "node-03", "/etc/jetty9"), kConfigurationBefore);
   }
 }

@@ -1,9 +1,10 @@
-#include "coordinator/rolling/report.h"
+#include "coordinator/rolling/report/report.h"
 
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {
@@ -220,6 +221,7 @@ TEST(Remarks, OfANodeThatServedNobodyNameNoBalance) {
   EXPECT_EQ(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
   operation.visits.at(0).health = v1::NODE_HEALTH_UNSPECIFIED;
   operation.spec.mutable_rollout()->mutable_task()->set_name("os-update");
+  operation.policy = PolicyOf(operation.spec);
   operation.instance_nodes = {"node-03"};
   EXPECT_EQ(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
 }

@@ -1,9 +1,10 @@
-#include "coordinator/rolling/gate/return_wait.h"
+#include "coordinator/rolling/node/return_wait.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -100,6 +101,7 @@ class ReturnWait : public testing::TestWithParam<WaitCase> {};
 TEST_P(ReturnWait, IsTold) {
   Operation operation;
   operation.spec = EvictSpec();
+  operation.policy = PolicyOf(operation.spec);
   ClusterView view = HealthyView();
   GetParam().bend(&view);
   EXPECT_EQ(WaitsFor(operation, view, At(GetParam().step)), GetParam().expected);
@@ -112,6 +114,7 @@ TEST(ReturnWaitOfARollout, TellsTheVersionThatAnswers) {
   Operation operation;
   operation.spec = EvictSpec();
   operation.spec.mutable_rollout()->set_version("2");
+  operation.policy = PolicyOf(operation.spec);
   ClusterView view = HealthyView();
   view.description.mutable_resources(0)->mutable_health()->set_version("v=(.*)");
   v1::HttpFact* const http = view.nodes["node-01"].report.mutable_http(0);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/spec.h"
@@ -94,6 +95,7 @@ TEST(Rollback, OneThatFailedGoesOnWithTheOthers) {
 TEST(Rollback, TheNextTryComesLastToANodeThatCouldNotBeChanged) {
   Operation next;
   next.spec = *NextTryOf(FailedRollback("ro-2", false, v1::OPERATION_STATE_FAILED));
+  next.policy = PolicyOf(next.spec);
   EXPECT_THAT(next.spec.nodes(), ElementsAre("node-01", "node-02"));
   ClusterView view = HealthyView();
   Server(&view, "node-02")->set_status("DOWN");

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "common/proto_time.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rolling/timing.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {

@@ -8,7 +8,8 @@
 
 #include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
-#include "coordinator/rolling/gate/mending.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {
@@ -37,7 +38,7 @@ struct ClientsCase {
   v1::NodeHealth health;
 };
 
-TEST(JudgeClients, BelievesBothOrNobody) {
+TEST(AssessNodeHealth, BelievesBothOrNobody) {
   const std::string node = "node-01";
   const std::vector<ClientsCase> cases = {
       {"all is well", [](ClusterView*) {}, v1::NODE_HEALTH_SERVES},
@@ -74,7 +75,7 @@ TEST(JudgeClients, BelievesBothOrNobody) {
   for (const ClientsCase& one : cases) {
     ClusterView view = HealthyView();
     one.bend(&view);
-    const ClientsOf clients = JudgeClients(view, view.description.resources(0), node, Noon());
+    const HealthAssessment clients = AssessNodeHealth(view, view.description.resources(0), node, Noon());
     EXPECT_EQ(clients.health, one.health) << one.name << ": " << clients.detail;
   }
 }

@@ -1,7 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "coordinator/rolling/traffic_window.h"
+#include "coordinator/rolling/model/traffic_window.h"
 
 namespace jettyfleet {
 namespace {

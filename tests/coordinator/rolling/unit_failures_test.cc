@@ -4,7 +4,9 @@
 
 #include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
-#include "coordinator/rolling/report.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
+#include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollback_summary.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
@@ -61,6 +63,7 @@ TEST_F(UnitFailuresTest, ADeathBeforeTheOperationIsLeftOut) {
 TEST_F(UnitFailuresTest, TheKillOfADrillIsLeftOutButNotAFailedStartAfterIt) {
   operation_ = OperationFrom(Visiting(v1::NODE_STEP_LEAVE), Noon());
   operation_.spec.set_scenario(v1::SCENARIO_UNIT_KILL);
+  operation_.policy = PolicyOf(operation_.spec);
   Stop();
   failure().set_signal(9);
   EXPECT_EQ(Reported(), 0);

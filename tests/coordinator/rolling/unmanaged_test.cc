@@ -5,6 +5,7 @@
 #include <string>
 
 #include "coordinator/rolling/gate/gate.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 
 namespace jettyfleet {
@@ -16,6 +17,7 @@ class UnmanagedTest : public testing::Test {
     operation_.spec.set_scenario(v1::SCENARIO_ROLLOUT);
     task()->set_name("firmware");
     task()->set_reboot(v1::REBOOT_POLICY_IF_NEEDED);
+    operation_.policy = PolicyOf(operation_.spec);
   }
 
   v1::TaskSpec* task() { return operation_.spec.mutable_rollout()->mutable_task(); }
@@ -61,8 +63,10 @@ TEST_F(UnmanagedTest, ASingleResourceCountsIfTheNodeMayGoDown) {
   EXPECT_THAT(Refusal(), testing::HasSubstr("db on node-01 is unmanaged"));
   operation_.spec.clear_rollout();
   operation_.spec.set_scenario(v1::SCENARIO_NODE_CRASH);
+  operation_.policy = PolicyOf(operation_.spec);
   EXPECT_THAT(Refusal(), testing::HasSubstr("db on node-01 is unmanaged"));
   operation_.spec.set_scenario(v1::SCENARIO_EVICT);
+  operation_.policy = PolicyOf(operation_.spec);
   EXPECT_EQ(Refusal(), "");
 }
 

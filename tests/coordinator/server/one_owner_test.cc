@@ -18,6 +18,7 @@
 #include "coordinator/server/change/change_desk.h"
 #include "coordinator/server/rolling/operation_desk.h"
 #include "coordinator/server/route/route_desk.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/agent/fake_clock.h"
 
@@ -43,7 +44,7 @@ struct Coordinator {
   explicit Coordinator(const std::string& state) : journal(*SqliteJournal::Open(state)) {
     registry.Expect("c");
     // Seen an hour ago: everything begins with another look.
-    ClusterView& view = *registry.Find("c") = HealthyView(clock.WallNow() - absl::Hours(1));
+    ClusterView& view = *Editable(registry.Find("c")) = HealthyView(clock.WallNow() - absl::Hours(1));
     for (auto& [name, host] : view.nodes) host.report.mutable_units(0)->set_load_state("loaded");
     v1::ResourceDescription* const web = view.description.mutable_resources(0);
     web->mutable_monitor_interval()->set_seconds(10);
@@ -78,7 +79,7 @@ struct Coordinator {
     applies.Apply(request, "operator alice", applied.back());
   }
   void DescribeTraffic(const std::string& url) {
-    v1::TrafficDescription* const traffic = registry.Find("c")->description.mutable_traffic();
+    v1::TrafficDescription* const traffic = Editable(registry.Find("c"))->description.mutable_traffic();
     traffic->set_url(url);
     traffic->set_requests_per_second(1);
     traffic->set_virtual_users(1);
@@ -210,7 +211,7 @@ TEST(OneOwnerTest, NoDrillBeginsWithoutTheCredentialsOfItsTraffic) {
   const TemporaryState state;
   Coordinator coordinator(state.path());
   coordinator.DescribeTraffic("http://lb-01/");
-  coordinator.registry.Find("c")->description.mutable_traffic()->set_credentials("no-such-file-for-a-test");
+  Editable(coordinator.registry.Find("c"))->description.mutable_traffic()->set_credentials("no-such-file-for-a-test");
   coordinator.StartDrill(/*rollout=*/false);
   EXPECT_THAT(coordinator.refusal, HasSubstr("/etc/jettyfleet/credentials/no-such-file-for-a-test"));
   EXPECT_EQ(coordinator.claims.HolderOf("c"), "");

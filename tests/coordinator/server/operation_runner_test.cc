@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/procedure/apply.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/journal/memory_journal.h"
 

@@ -11,12 +11,14 @@
 #include <vector>
 
 #include "common/proto_time.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/server/rolling/earlier_targets.h"
 #include "tests/coordinator/archive/archive_store.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/ended_rollout.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/journal/memory_history_store.h"
@@ -79,7 +81,7 @@ class RolloutDeskTest : public testing::Test {
   // An operation that hears nobody asks for nothing, and ends as soon as it is told to.
   void LoseAgents() {
     OnCore([this] {
-      for (auto& [name, host] : registry_.Find("c")->nodes) host.connected = false;
+      for (auto& [name, host] : Editable(registry_.Find("c"))->nodes) host.connected = false;
     });
   }
   void JournalAll(std::vector<v1::JournalRecord> records, absl::Time at, const std::string& id = "d-1") {
@@ -180,7 +182,7 @@ TEST_F(RolloutDeskTest, WithoutTheRightNothingStartsAndNoTaskIsAsked) {
 TEST_F(RolloutDeskTest, OnlyTargetsThatWereDescribedAtTheFirstStartAreMarkedAsEarlier) {
   OnCore([this] {
     MemoryNoteStore notes;
-    ClusterView& view = *registry_.Find("c");
+    ClusterView& view = *Editable(registry_.Find("c"));
     ASSERT_TRUE(RecallEarlierTargets(notes, &registry_).ok());
     view.earlier_targets.clear();
     view.description.mutable_resources(0)->mutable_identity()->add_archives("/srv/later.war");
@@ -188,7 +190,8 @@ TEST_F(RolloutDeskTest, OnlyTargetsThatWereDescribedAtTheFirstStartAreMarkedAsEa
     for (const std::string target : {"/srv/app.war", "/srv/later.war"}) {
       v1::RolloutPart part;
       part.set_target(target);
-      EXPECT_EQ(StagingOf(view, App("2"), "node-01", part).described_earlier(), target == "/srv/app.war");
+      EXPECT_EQ(StagingOf(view, App("2"), PolicyOf(App("2")), "node-01", part).described_earlier(),
+                target == "/srv/app.war");
     }
   });
 }

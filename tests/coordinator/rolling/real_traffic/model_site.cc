@@ -5,8 +5,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/timing.h"
 
 namespace jettyfleet {
 namespace {
@@ -43,6 +44,7 @@ ModelSite::ModelSite(ModelSetup setup)
   operation.spec.set_resource("shop");
   operation.spec.mutable_budget()->set_slower_percent(50);
   *operation.spec.mutable_rollout()->mutable_bake() = ToProto(absl::Seconds(setup_.bake_seconds));
+  operation.policy = PolicyOf(operation.spec);
   view.description.add_resources()->set_name("shop");
   for (int node = 0; node < setup_.nodes; ++node) operation.instance_nodes.push_back(NodeName(node));
   for (int i = 0; i < setup_.balancers; ++i) {

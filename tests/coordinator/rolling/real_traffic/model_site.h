@@ -12,7 +12,7 @@
 #include "absl/time/time.h"
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/rolling/operation.h"
+#include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/real_traffic/real_traffic_watch.h"
 
 namespace jettyfleet {

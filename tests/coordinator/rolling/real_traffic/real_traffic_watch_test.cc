@@ -7,6 +7,7 @@
 #include <cmath>
 #include <cstdint>
 
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/coordinator/rolling/real_traffic/model_site.h"
 
 namespace jettyfleet {
@@ -61,6 +62,7 @@ TEST(RealTrafficWatch, More4xxAreOnlyReportedWithoutANewReleaseOrIfTheSiteSaysSo
   for (const auto& exempt : exemptions) {
     ModelSite site({.respond = LacksOnePageInTen});
     exempt(&site);
+    site.operation.policy = PolicyOf(site.operation.spec);
     site.RollOut();
     EXPECT_EQ(site.Problem(), "");
     EXPECT_THAT(site.traffic.real_traffic.at(0).reason(), HasSubstr("4xx are only reported"));
@@ -69,6 +71,7 @@ TEST(RealTrafficWatch, More4xxAreOnlyReportedWithoutANewReleaseOrIfTheSiteSaysSo
       return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
     }});
     exempt(&failing);
+    failing.operation.policy = PolicyOf(failing.operation.spec);
     failing.RollOut();
     EXPECT_THAT(failing.Problem(), HasSubstr("5xx"));
   }

@@ -1,0 +1,69 @@
+// Says when an operation is repairing nodes: in a rollback, and in a deployment or restart of nodes that do not serve.
+// What is wrong with such a node must not hold up its own repair.
+#ifndef JETTYFLEET_COORDINATOR_ROLLING_REPAIR_REPAIR_H_
+#define JETTYFLEET_COORDINATOR_ROLLING_REPAIR_REPAIR_H_
+
+#include <set>
+#include <string>
+
+#include "absl/time/time.h"
+#include "coordinator/fleet/servers.h"
+#include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/operation.h"
+
+namespace jettyfleet {
+
+// Returns true if the operation has repaired a node, is repairing one, or was planned for one without an instance.
+bool IncludesRepairs(const Operation& operation);
+
+// Returns true if the work that is under way on `node` is a repair.
+bool IsNodeUnderRepair(const Operation& operation, const std::string& node);
+
+// Returns true if the operation includes repairs, and a node that it has not reached yet is down, fails its health
+// check, or has a failed action.
+bool AwaitsMoreRepairs(const Operation& operation, const ClusterView& view);
+
+struct HealthAssessment {
+  v1::NodeHealth health = v1::NODE_HEALTH_UNSPECIFIED;
+  // This line has what the node's agent and each load balancer have reported.
+  std::string detail;
+};
+
+// Combines the node's own health check with the verdicts of its load balancers. Reports from before `since` count as
+// unknown. Without a load balancer, a node is certain to serve nobody only if its instance does not run.
+HealthAssessment AssessNodeHealth(const ClusterView& view, const v1::ResourceDescription& resource,
+                                  const std::string& node, absl::Time since);
+
+// Returns the cluster members on which the resource has failed and that run no instance of it now.
+std::set<std::string> BrokenNodes(const v1::ClusterFact& fact, const v1::ResourceDescription& resource);
+
+// Returns true if the node runs an instance that has passed its health check since `since`, and a load balancer, if
+// there is any, sends it clients.
+bool TakesClients(const ClusterView& view, const v1::ClusterFact& fact, const v1::ResourceDescription& resource,
+                  const std::string& node, absl::Time since);
+
+// Returns why a repair skips the node so that it holds up no other, or "" if reports since `since` show no reason. An
+// agent that is not connected is waited for first.
+std::string WhyNodeIsSkipped(const Operation& operation, const ClusterView& view, const std::string& node,
+                             absl::Time since, absl::Time now);
+
+// Returns true if the DC reports the node as offline, in standby or in maintenance.
+bool IsAway(const v1::ClusterFact& fact, const std::string& node);
+
+// Returns true if an operator or another operation keeps the server out of rotation. A repair leaves it that way.
+bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const ServerRef& server);
+
+// Returns true if the operation has stopped at a node that served nobody before and still does not. That node keeps
+// the new release, because its previous one was no better.
+bool HasRepairFailed(const Operation& operation);
+
+// Returns true if the operation was stopped at a gate or by an alert after it had changed only nodes that did not serve
+// properly before. A rollback would break them again.
+bool StoppedAfterRepairs(const Operation& operation);
+
+// Returns how long to wait for a report or an agent that the operation can do without: half of the gate's deadline.
+absl::Duration OptionalWaitLimit(const v1::DrillSpec& spec);
+
+}  // namespace jettyfleet
+
+#endif  // JETTYFLEET_COORDINATOR_ROLLING_REPAIR_REPAIR_H_

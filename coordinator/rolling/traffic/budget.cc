@@ -1,0 +1,240 @@
+#include "coordinator/rolling/traffic/budget.h"
+
+#include <algorithm>
+#include <map>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_format.h"
+#include "absl/strings/str_join.h"
+#include "common/drill/traffic_failures.h"
+#include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/traffic_window.h"
+#include "coordinator/rolling/repair/repair.h"
+
+namespace jettyfleet {
+namespace {
+
+struct Spent {
+  uint64_t failures = 0;
+  uint64_t lost = 0;
+  uint64_t regressed = 0;
+  uint32_t longest_gap_ms = 0;
+  std::map<std::string, uint64_t> kinds;  // of the failures
+  std::string nobodys_fault;              // of the failures
+};
+
+void Add(const v1::TrafficSummary& traffic, Spent* spent) {
+  spent->failures += traffic.failures();
+  for (const auto& [kind, count] : FailuresByCause(traffic)) spent->kinds[kind] += count;
+  spent->lost += traffic.sessions_lost();
+  spent->regressed += traffic.sessions_regressed();
+  spent->longest_gap_ms = std::max(spent->longest_gap_ms, traffic.longest_gap_ms());
+}
+
+constexpr uint64_t kFewestForP99 = 100;
+constexpr uint32_t kClientErrors = 20;
+
+// Errors of real clients, which the test traffic need not have met.
+std::optional<std::string> OverspentByClients(const Operation& operation, const TrafficView& traffic) {
+  const v1::TrafficBudget& budget = operation.spec.budget();
+  const auto all = traffic.clients.find("");
+  // Those of a fault without warning are what it is about; the test traffic has a budget for them.
+  const bool is_judged = budget.has_client_errors() || !operation.policy.injects_fault;
+  const uint32_t most = budget.has_client_errors() ? budget.client_errors() : kClientErrors;
+  if (!is_judged || all == traffic.clients.end() || all->second.unusual() <= most) return std::nullopt;
+  const v1::ClientsReport& felt = all->second;
+  return absl::StrCat(
+      "real clients got ", felt.errors(), " errors",
+      felt.worst().empty() ? "" : absl::StrCat(", ", felt.worst_errors(), " of them from ", felt.worst()),
+      "; the limit is ", felt.expected() + most);
+}
+
+// The slowest of a hundred, while a node was out: nothing where it is within the budget or too little was answered.
+std::optional<std::string> SlowVisit(const std::string& node, const v1::TrafficSummary& traffic, uint32_t most_ms) {
+  if (most_ms == 0 || traffic.p99_us() <= most_ms * uint64_t{1000}) return std::nullopt;
+  if (traffic.requests() < kFewestForP99 + traffic.failures()) return std::nullopt;
+  return absl::StrCat("the 99th percentile of response times was ", traffic.p99_us() / 1000, " ms while ", node,
+                      " was out; the limit is ", most_ms, " ms");
+}
+
+// 0: too few answers to tell.
+uint32_t MedianUs(const v1::TrafficSummary& traffic, const std::string& node, int fewest) {
+  const auto found = traffic.by_node().find(node);
+  if (found == traffic.by_node().end() || found->second.answers() < static_cast<uint64_t>(fewest)) return 0;
+  return found->second.p50_us();
+}
+
+std::string Milliseconds(uint32_t us) { return absl::StrFormat("%.1f ms", us / 1000.0); }
+
+// Which server it was the test traffic cannot tell: an error's page names no node.
+std::string WorstServer(const TrafficView& traffic) {
+  const auto all = traffic.clients.find("");
+  if (all == traffic.clients.end() || all->second.worst_errors() == 0) return "";
+  return absl::StrCat("; the load balancer counted ", all->second.worst_errors(),
+                      all->second.worst_errors() == 1 ? " error at " : " errors at ", all->second.worst());
+}
+
+std::string KindsOf(const Spent& spent) {
+  const std::string kinds = absl::StrJoin(spent.kinds, ", ", [](std::string* out, const auto& kind) {
+    absl::StrAppend(out, kind.second, " x ", kind.first);
+  });
+  return kinds.empty() ? "" : absl::StrCat(" (", kinds, ")");
+}
+
+const v1::ApplicationReport& ReportOf(const NodeVisit& visit, const std::string& resource) {
+  const v1::ApplicationReport* const other =
+      FindBy(visit.report.applications(), &v1::ApplicationReport::resource, resource);
+  return other == nullptr ? v1::ApplicationReport::default_instance() : *other;
+}
+
+// Of an ended visit, as its report has it.
+const v1::TrafficSummary& ReportedBefore(const Operation& operation, const NodeVisit& visit,
+                                         const std::string& resource) {
+  return resource == operation.spec.resource() ? visit.report.baseline() : ReportOf(visit, resource).baseline();
+}
+
+const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisit& visit, const std::string& resource) {
+  return resource == operation.spec.resource() ? visit.report.traffic() : ReportOf(visit, resource).traffic();
+}
+
+// Where nodes were not well only what was felt while one that served was out: the rest is what is to be ended.
+Spent SpentBy(const Operation& operation, const TrafficWindows& felt, const std::string& resource) {
+  Spent spent;
+  const bool mends = IncludesRepairs(operation);
+  const v1::TrafficSummary* const all = mends ? nullptr : FeltIn(felt, "");
+  if (all != nullptr) {
+    Add(*all, &spent);
+    spent.nobodys_fault = NobodysFault(*all);
+  }
+  for (const NodeVisit& visit : operation.visits) {
+    const bool is_out = !visit.ended && visit.step >= v1::NODE_STEP_BASELINE;
+    const v1::TrafficSummary* const out = mends && is_out ? FeltIn(felt, VisitWindow(visit)) : nullptr;
+    if (out != nullptr && visit.health == v1::NODE_HEALTH_UNSPECIFIED) Add(*out, &spent);
+    if (!visit.ended || (!mends && visit.ended_at >= operation.resumed_at)) continue;
+    if (!visit.along_with.empty()) continue;  // the first of them has the same
+    if (visit.health != v1::NODE_HEALTH_UNSPECIFIED) continue;
+    if (!mends) Add(ReportedBefore(operation, visit, resource), &spent);
+    Add(ReportedOut(operation, visit, resource), &spent);
+  }
+  return spent;
+}
+
+// Of a rollout that may end what clients feel: the first gate says whether its node served anybody, also where a visit
+// begins anew.
+bool AwaitsGate(const Operation& operation) {
+  return operation.policy.repairs != Policy::Repairs::kNoNode && operation.IsBeforeFirstBaseline();
+}
+
+std::optional<std::string> Overspent(const Operation& operation, const TrafficView& traffic,
+                                     const std::string& resource) {
+  if (!IsJudged(operation, traffic, resource)) return std::nullopt;
+  const TrafficWindows& felt = TrafficFelt(operation, traffic, resource);
+  const Spent spent = SpentBy(operation, felt, resource);
+  const v1::TrafficBudget& budget = operation.spec.budget();
+  if (spent.failures > budget.failed_requests()) {
+    return absl::StrCat(spent.failures, spent.failures == 1 ? " request" : " requests", " failed; the limit is ",
+                        budget.failed_requests(), KindsOf(spent), WorstServer(traffic), spent.nobodys_fault);
+  }
+  if (budget.longest_gap_ms() > 0 && spent.longest_gap_ms > budget.longest_gap_ms()) {
+    return absl::StrCat("no response arrived for ", spent.longest_gap_ms, " ms; the limit is ", budget.longest_gap_ms(),
+                        " ms");
+  }
+  for (const NodeVisit& visit : operation.visits) {
+    if (visit.health != v1::NODE_HEALTH_UNSPECIFIED) continue;
+    const v1::TrafficSummary* const window = visit.ended ? nullptr : FeltIn(felt, VisitWindow(visit));
+    const v1::TrafficSummary& out = window != nullptr ? *window : ReportedOut(operation, visit, resource);
+    const auto slow = SlowVisit(visit.node, out, budget.p99_ms());
+    if (slow.has_value()) return slow;
+  }
+  if (!budget.judge_sessions()) return std::nullopt;
+  if (spent.lost > budget.lost_sessions()) {
+    return absl::StrCat(spent.lost, spent.lost == 1 ? " session was" : " sessions were", " lost; the limit is ",
+                        budget.lost_sessions());
+  }
+  if (spent.regressed > budget.regressed_sessions()) {
+    return absl::StrCat(spent.regressed, spent.regressed == 1 ? " session" : " sessions", " regressed; the limit is ",
+                        budget.regressed_sessions());
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bool HasEnoughAnswers(const Operation& operation, const TrafficView& traffic, const NodeVisit& visit) {
+  const uint64_t enough = operation.spec.enough_answers();
+  const auto answers = [](const v1::TrafficSummary& summary) { return summary.requests() - summary.failures(); };
+  const auto has = [&](const std::string& resource) {
+    const v1::TrafficSummary* const now =
+        FeltIn(TrafficFelt(operation, traffic, resource), BaselineWindow(operation, visit));
+    uint64_t all = now == nullptr ? 0 : answers(*now);
+    if (all < std::min<uint64_t>(enough, kFewestAnswers)) return false;
+    for (const NodeVisit& earlier : operation.visits) {
+      if (earlier.ended && earlier.along_with.empty()) all += answers(ReportedBefore(operation, earlier, resource));
+    }
+    return all >= enough;
+  };
+  return enough > 0 && has(operation.spec.resource()) &&
+         std::all_of(traffic.others.begin(), traffic.others.end(), [&](const auto& other) { return has(other.first); });
+}
+
+const TrafficWindows& TrafficFelt(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
+  static const TrafficWindows& nothing = *new TrafficWindows();
+  if (resource == operation.spec.resource()) return traffic.windows;
+  const auto other = traffic.others.find(resource);
+  return other == traffic.others.end() ? nothing : other->second;
+}
+
+const v1::TrafficSummary* FeltIn(const TrafficWindows& windows, const std::string& window) {
+  const auto found = windows.find(window);
+  return found == windows.end() ? nullptr : &found->second;
+}
+
+bool IsJudged(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
+  if (resource == operation.spec.resource() && !traffic.is_guessed) return true;
+  if (operation.visits.empty()) return false;
+  const NodeVisit& first = operation.visits.front();
+  const v1::TrafficSummary* const before =
+      first.ended ? &ReportedBefore(operation, first, resource)
+                  : FeltIn(TrafficFelt(operation, traffic, resource), BaselineWindow(operation, first));
+  return before != nullptr && before->requests() > before->not_application() && before->failures() == 0;
+}
+
+std::optional<std::string> OverspentBudget(const Operation& operation, const TrafficView& traffic) {
+  if (!operation.policy.has_error_budget || AwaitsGate(operation)) return std::nullopt;
+  if (auto own = Overspent(operation, traffic, operation.spec.resource()); own.has_value()) return own;
+  for (const auto& [resource, holders] : operation.others) {
+    const std::optional<std::string> other = Overspent(operation, traffic, resource);
+    if (other.has_value()) return absl::StrCat(resource, ": ", *other);
+  }
+  for (const v1::RealTrafficReport& node : traffic.real_traffic) {
+    if (node.verdict() == v1::RealTrafficReport::VERDICT_WORSE) return node.reason();
+  }
+  return IncludesRepairs(operation) ? std::nullopt : OverspentByClients(operation, traffic);
+}
+
+bool HasTooFewAnswers(const Operation& operation, const TrafficView& traffic, const NodeVisit& visit) {
+  const auto bake = traffic.windows.find(BakeWindow(visit));
+  return operation.spec.budget().slower_percent() > 0 && bake != traffic.windows.end() &&
+         MedianUs(visit.report.baseline(), visit.node, kFewestAnswers) > 0 &&
+         MedianUs(bake->second, visit.node, kFewestAnswers) == 0;
+}
+
+std::optional<std::string> SlowerThanBefore(const Operation& operation, const TrafficView& traffic,
+                                            const NodeVisit& visit, bool is_over) {
+  const v1::TrafficBudget& budget = operation.spec.budget();
+  if (budget.slower_percent() == 0) return std::nullopt;
+  const auto bake = traffic.windows.find(BakeWindow(visit));
+  if (bake == traffic.windows.end()) return std::nullopt;
+  const uint64_t before = MedianUs(visit.report.baseline(), visit.node, kFewestAnswers);
+  const uint64_t now = MedianUs(bake->second, visit.node, is_over ? kFewestAnswers : kManyAnswers);
+  if (before == 0 || now == 0) return std::nullopt;
+  const uint64_t most = std::max(before * (100 + budget.slower_percent()) / 100,
+                                 before + static_cast<uint64_t>(absl::ToInt64Microseconds(kLeastSlower)));
+  if (now <= most) return std::nullopt;
+  return absl::StrCat("the median response time of ", visit.node, " rose from ", Milliseconds(before), " to ",
+                      Milliseconds(now), "; the limit is ", Milliseconds(most));
+}
+
+}  // namespace jettyfleet
