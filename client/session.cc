@@ -13,6 +13,7 @@
 #include "common/json.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
+#include "common/result_codes.h"
 #include "common/safeguards.h"
 #include "common/tls/credentials.h"
 
@@ -193,6 +194,17 @@ ExitCode Session::FailMutation(const grpc::Status& status, absl::string_view loo
   const absl::string_view hint = MayHaveBeenDone(status) ? "; the outcome is unknown; check it with: " : "";
   return FailWith(console_, absl::StrCat(Explain(status, settings_), hint, hint.empty() ? "" : look),
                   ExitCodeOf(status));
+}
+
+ExitCode Session::FailToStart(const grpc::Status& status, absl::string_view look) const {
+  if (json() && ExitCodeOf(status) == kExitRefused) {
+    v1::Refusal refusal;
+    refusal.set_state(v1::OPERATION_STATE_REFUSED);
+    refusal.set_code(ParseRefusalCode(status.error_details()));
+    refusal.set_reason(status.error_message());
+    console_.out << ToJsonLine(refusal) << std::flush;
+  }
+  return FailMutation(status, look);
 }
 
 ExitCode ExitCodeOf(const grpc::Status& status) {

@@ -97,6 +97,15 @@ class Session {
     return status.ok() ? then(response) : FailMutation(status, look);
   }
 
+  // Makes a call that begins an operation. The exit code is that of `then(response)`, or of FailToStart.
+  template <typename Stub, typename Request, typename Response, typename Then>
+  ExitCode Start(Rpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, absl::string_view look,
+                 Then then) const {
+    Response response;
+    const grpc::Status status = Call(rpc, request, &response, usual);
+    return status.ok() ? then(response) : FailToStart(status, look);
+  }
+
   // Gives each message of a stream to `take`, until the stream ends or one of `interrupts` comes.
   template <typename Stub, typename Request, typename Response, typename Take>
   grpc::Status Read(StreamRpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, Take take,
@@ -126,6 +135,8 @@ class Session {
   // For calls that change something: an answer that did not come does not mean that nothing was done; `look` is the
   // command that shows it.
   ExitCode FailMutation(const grpc::Status& status, absl::string_view look) const;
+  // Does the same for a request to begin an operation. With `-o json`, a refusal is also printed with its code.
+  ExitCode FailToStart(const grpc::Status& status, absl::string_view look) const;
 
  private:
   ExitCode Dial(const std::shared_ptr<grpc::ChannelCredentials>& credentials);

@@ -10,8 +10,9 @@
 namespace jettyfleet {
 namespace {
 
-// The continuations of a rollout are named "ID-part2", "ID-part3" and so on.
-std::string FirstPartOf(const std::string& id) { return id.substr(0, id.find("-part")); }
+std::string FirstPartOf(const v1::OperationReport& report) {
+  return report.spec().rollout().has_continues() ? report.spec().rollout().continues().first_id() : report.id();
+}
 
 bool IsDeploymentOrRollback(const v1::DrillSpec& spec) {
   return spec.has_rollout() && !spec.rollout().restart_only() && !spec.rollout().has_task() &&
@@ -19,7 +20,7 @@ bool IsDeploymentOrRollback(const v1::DrillSpec& spec) {
 }
 
 bool MayHaveReplacedARelease(const v1::OperationReport& report) {
-  if (!report.has_ended_at() || FirstPartOf(report.id()) != report.id()) return true;
+  if (!report.has_ended_at() || report.spec().rollout().has_continues()) return true;
   return report.state() != v1::OPERATION_STATE_REFUSED &&
          absl::c_any_of(report.nodes(), [](const v1::NodeReport& node) {
            const auto had_another = [](const v1::PartRelease& part) { return !part.before_sha256().empty(); };
@@ -37,17 +38,20 @@ bool IsUnfinished(const v1::ReleaseStatus& release) {
 }
 
 absl::StatusOr<std::string> ChooseDeploymentToRollBack(const v1::ListOperationsResponse& rollouts) {
-  // This maps the first part of each undone deployment to its rollback.
+  // This maps each undone deployment to its rollback, by the id of the part that the rollback names and of the first
+  // part.
   std::map<std::string, std::string> rollbacks;
   bool is_newest = true;
   std::string already_undone;
   for (auto report = rollouts.operations().rbegin(); report != rollouts.operations().rend(); ++report) {
     if (!IsDeploymentOrRollback(report->spec())) continue;
     if (const std::string& undone = report->spec().rollout().rolls_back(); !undone.empty()) {
-      if (report->state() == v1::OPERATION_STATE_PASSED) rollbacks.try_emplace(FirstPartOf(undone), report->id());
+      if (report->state() == v1::OPERATION_STATE_PASSED) rollbacks.try_emplace(undone, report->id());
       continue;
     }
-    const auto rollback = rollbacks.find(FirstPartOf(report->id()));
+    if (const auto own = rollbacks.find(report->id()); own != rollbacks.end())
+      rollbacks.try_emplace(FirstPartOf(*report), own->second);
+    const auto rollback = rollbacks.find(FirstPartOf(*report));
     if (rollback != rollbacks.end()) {
       if (std::exchange(is_newest, false) && report->state() != v1::OPERATION_STATE_PASSED) {
         already_undone = absl::StrCat("there is nothing to do: ", report->id(), " did not pass, and ", rollback->second,

@@ -359,7 +359,7 @@ ExitCode StartOperation(Session& session, Rpc<FleetStub, Request, Response> rpc,
   Response response;
   const auto begin = [&] { return Begin(session, rpc, spec, &response); };
   const grpc::Status status = StartInTurn(session, interrupts, spec.cluster(), arguments.wait, begin);
-  if (!status.ok()) return session.FailMutation(status, look);
+  if (!status.ok()) return session.FailToStart(status, look);
   return FollowOrTell(session, interrupts, spec.cluster(), response, arguments.detach);
 }
 

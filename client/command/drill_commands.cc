@@ -67,6 +67,7 @@ ExitCode RunOne(Session& session, InterruptWatch& interrupts, const v1::DrillSpe
   v1::OperationReport report;
   const grpc::Status got = Get(session, spec.cluster(), response.operation_id(), false, &report);
   drill->set_state(report.state());
+  drill->set_code(report.code());
   drill->set_reason(got.ok() ? report.reason() : absl::StrCat("the result is unknown: ", got.error_message()));
   return code;
 }
@@ -89,6 +90,7 @@ ExitCode RunDrillSeries(Session& session, const v1::DrillSpec& spec) {
       code = RunOne(session, interrupts, SpecFor(spec, scenario), drill);
       if (scenario.may_be_missing && drill->state() == v1::OPERATION_STATE_REFUSED) {
         // Whatever else it was refused for is said by the next.
+        drill->set_skipped(true);
         drill->set_reason(absl::StrCat("skipped: ", drill->reason()));
         code = kExitYes;
         continue;

@@ -1,9 +1,9 @@
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
-#include "common/finding_subjects.h"
 #include "common/pacemaker_versions.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
@@ -27,7 +27,7 @@ std::string WhatIsMissing(const v1::ClusterStatus& cluster, const std::string& n
   }
   for (const std::string& problem : cluster.unplanned_problems()) {
     // Waiting does not end a difference between the nodes' releases.
-    if (!problem.starts_with(kReleasesSubject)) return problem;
+    if (!absl::c_linear_search(cluster.release_problems(), problem)) return problem;
   }
   return "";
 }

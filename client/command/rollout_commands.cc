@@ -6,6 +6,7 @@
 #include "client/command/commands.h"
 #include "client/interrupt.h"
 #include "common/deployments.h"
+#include "common/earlier_formats.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
@@ -36,7 +37,8 @@ ExitCode PlanOne(Session& session, const v1::DrillSpec& spec) {
   v1::PlanRolloutRequest request;
   *request.mutable_spec() = spec;
   request.set_compare_archives(true);
-  return session.Ask(&FleetStub::PlanRollout, request, kPlanTimeout, [&session](const v1::PlanRolloutResponse& plan) {
+  return session.Ask(&FleetStub::PlanRollout, request, kPlanTimeout, [&session](v1::PlanRolloutResponse plan) {
+    for (v1::PlannedVisit& visit : *plan.mutable_visits()) AddMissingFields(&visit);
     const ExitCode printed = session.Print(plan, RenderRolloutPlan);
     return printed == kExitYes && IsRefused(plan) ? kExitRefused : printed;
   });
@@ -64,7 +66,7 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
     v1::StartRolloutResponse response;
     const grpc::Status status = Begin(session, &FleetStub::StartRollout, SpecOf(arguments, one.cluster()), &response);
     if (!status.ok()) {
-      note(session.FailMutation(status, kLookAtList));
+      note(session.FailToStart(status, kLookAtList));
     } else if (arguments.detach) {
       TellBegun(session, response, response.operation_id());
     } else {
@@ -131,7 +133,7 @@ ExitCode RunRolloutRollback(Session& session, const Arguments& arguments) {
   auto request = RequestOf<v1::RollbackRolloutRequest>(arguments);
   request.set_force(arguments.force);
   InterruptWatch interrupts;
-  return session.Change(&FleetStub::RollbackRollout, request, kUsual, kLookAtList, [&](const auto& response) {
+  return session.Start(&FleetStub::RollbackRollout, request, kUsual, kLookAtList, [&](const auto& response) {
     if (!session.json()) session.console().out << RenderRollbackStart(response) << std::flush;
     return FollowOrTell(session, interrupts, arguments.cluster, response, arguments.detach);
   });
@@ -170,8 +172,13 @@ ExitCode RunOnRollout(Session& session, Arguments arguments, DefaultRollout choi
   if (newest == nullptr) return session.Fail({grpc::StatusCode::NOT_FOUND, "no rollout yet"});
   arguments.id = newest->id();
   if (choice == DefaultRollout::kDeploymentInEffect) {
+    for (v1::OperationReport& rollout : *all.mutable_operations())
+      AddMissingFields(rollout.id(), rollout.mutable_spec());
     const absl::StatusOr<std::string> id = ChooseDeploymentToRollBack(all);
-    if (!id.ok()) return session.Fail({grpc::StatusCode::FAILED_PRECONDITION, std::string(id.status().message())});
+    if (!id.ok())
+      return session.FailToStart({grpc::StatusCode::FAILED_PRECONDITION, std::string(id.status().message()),
+                                  v1::ResultCode_Name(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK)},
+                                 kLookAtList);
     arguments.id = *id;
   }
   return run(session, arguments);
@@ -197,7 +204,7 @@ ExitCode RunRolloutResume(Session& session, const Arguments& arguments) {
   const std::string& id = arguments.id;
   if (IsThroughFleet(id)) return TellFleet(session, &WaveStub::ResumeFleet, arguments, absl::StrCat(id, " continues"));
   const auto request = RequestOf<v1::ResumeOperationRequest>(arguments);
-  return session.Change(&FleetStub::ResumeOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {
+  return session.Start(&FleetStub::ResumeOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {
     const std::string& next = response.operation_id();
     const std::string how = next.empty() || next == id
                                 ? "with its next node"

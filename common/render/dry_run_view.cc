@@ -143,7 +143,7 @@ std::string RenderDryRun(const v1::DryRunDrillResponse& dry_run, bool colour) {
 std::string RenderSeries(const v1::SeriesReport& series, bool colour) {
   Table table({{"SCENARIO"}, {"RESULT"}, {"DRILL"}, {"REASON"}});
   for (const v1::SeriesReport::Drill& drill : series.drills()) {
-    const bool was_run = !drill.operation_id().empty() && !absl::StartsWith(drill.reason(), "skipped: ");
+    const bool was_run = !drill.operation_id().empty() && !drill.skipped();
     const Cell result = was_run ? StateCell(drill.state()) : Cell{"not run", Tone::kUnknown};
     table.AddRow(
         {{drill.scenario()}, result, {drill.operation_id().empty() ? "-" : drill.operation_id()}, {drill.reason()}});

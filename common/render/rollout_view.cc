@@ -78,12 +78,16 @@ bool IsToReboot(const v1::PlannedVisit& visit, v1::RebootPolicy policy) {
 }
 
 // A node that was not asked, because the caller may only read, has refused nothing.
-bool IsRefusal(const std::string& error) { return !error.empty() && !absl::StartsWith(error, "not tried: "); }
+bool IsRefusal(const v1::PlannedVisit& visit) {
+  return !visit.not_tried() && (!visit.task_error().empty() || !visit.changes_error().empty());
+}
 
-std::string ErrorText(const std::string& error) { return absl::StrCat(IsRefusal(error) ? "REFUSED: " : "", error); }
+std::string ErrorText(const v1::PlannedVisit& visit, const std::string& error) {
+  return absl::StrCat(IsRefusal(visit) ? "REFUSED: " : "", error);
+}
 
 Cell PlanCell(const v1::PlannedVisit& visit, v1::RebootPolicy policy) {
-  if (!visit.task_error().empty()) return {ErrorText(visit.task_error()), Tone::kBad};
+  if (!visit.task_error().empty()) return {ErrorText(visit, visit.task_error()), Tone::kBad};
   if (visit.task().nothing_to_do() && IsToReboot(visit, policy)) return {"reboot only"};
   if (visit.task().nothing_to_do()) return {"nothing to do; the node stays in service", Tone::kFaint};
   return {visit.task().lines().empty() ? "runs"
@@ -135,8 +139,9 @@ std::string RenderTaskPlan(const v1::PlanRolloutResponse& plan, bool colour) {
 std::string ChangesText(const v1::PlanRolloutResponse& plan) {
   std::map<std::string, std::vector<std::string>> nodes;  // by the text
   for (const v1::PlannedVisit& visit : plan.visits()) {
-    std::string text =
-        visit.changes_error().empty() ? "" : absl::StrCat(kIndent, Harmless(ErrorText(visit.changes_error())), "\n");
+    std::string text = visit.changes_error().empty()
+                           ? ""
+                           : absl::StrCat(kIndent, Harmless(ErrorText(visit, visit.changes_error())), "\n");
     for (const std::string& line : visit.changes()) absl::StrAppend(&text, kIndent, Harmless(line), "\n");
     if (!text.empty()) nodes[text].push_back(visit.node());
   }
@@ -178,9 +183,8 @@ std::string HasWords(const v1::RolloutSpec& rollout, const v1::PlannedVisit& vis
 }  // namespace
 
 bool IsRefused(const v1::PlanRolloutResponse& plan) {
-  return std::any_of(plan.visits().begin(), plan.visits().end(), [](const v1::PlannedVisit& visit) {
-    return IsRefusal(visit.task_error()) || IsRefusal(visit.changes_error());
-  });
+  return std::any_of(plan.visits().begin(), plan.visits().end(),
+                     [](const v1::PlannedVisit& visit) { return IsRefusal(visit); });
 }
 
 std::string RenderRolloutPlan(const v1::PlanRolloutResponse& plan, bool colour) {

@@ -109,7 +109,7 @@ absl::StatusOr<std::vector<v1::JournalRecord>> EndsOfWhatRan(const Journal& jour
     if (record.has_operation_began() || record.has_apply_began()) {
       const RecordHead head{now, record.operation_id(), record.cluster(), kWho, kWhy};
       ends[head.operation_id] = record.has_apply_began() ? ApplyEndedRecord(head, absl::AbortedError(kWhy))
-                                                         : StopRecord(head, v1::StopRequested::CAUSE_OPERATOR,
+                                                         : StopRecord(head, v1::RESULT_CODE_ABORTED_BY_OPERATOR,
                                                                       absl::StrCat(kWho, ": ", kWhy));
     }
     // One that was told to stop restores anyway.

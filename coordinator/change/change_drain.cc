@@ -229,7 +229,7 @@ StepResult ChangeDrain::CheckBeforeChange(const LbDrain& drain, const LeasedServ
   const std::string subject =
       absl::StrCat(server.Name(), is_drained() || server.stays_in_maint ? ": maint" : ": drain");
   turn->Say(v1::RouteProgress::STATE_FAILED, subject, std::string(allowed.message()));
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, absl::StrCat(subject, ": ", allowed.message()));
+  return StepResult::Failed(v1::RESULT_CODE_TOO_FEW_SERVING, absl::StrCat(subject, ": ", allowed.message()));
 }
 
 // The last other server may fail while clients are given time to leave. New clients then have nowhere to go.
@@ -238,7 +238,8 @@ StepResult ChangeDrain::CheckSomebodyServes(const LbDrain& drain, const ClusterV
   for (const LeasedServer& server : drain.servers) {
     if (!server.SeenSince(began_at_) || OthersInService(view, server, began_at_) > 0) continue;
     too_few_left_ = true;
-    return StepResult::Failed(v1::StopRequested::CAUSE_GATE, std::string(CheckLeft(view, server, began_at_).message()));
+    return StepResult::Failed(v1::RESULT_CODE_TOO_FEW_SERVING,
+                              std::string(CheckLeft(view, server, began_at_).message()));
   }
   return StepResult::Done();
 }
@@ -267,7 +268,7 @@ StepResult ChangeDrain::AwaitVerification(const LbDrain& drain, KeptConnections 
   const DrainVerdict verdict = VerifyDrain(drain, kept, turn);
   if (verdict.state == DrainVerdict::kFailed) {
     still_gets_requests_ = true;
-    return StepResult::Failed(v1::StopRequested::CAUSE_CONNECTIONS, verdict.reason);
+    return StepResult::Failed(v1::RESULT_CODE_ROUTING_FAULT, verdict.reason);
   }
   return StepResult::DoneIf(verdict.state != DrainVerdict::kUndecided,
                             "the node to confirm that it no longer receives requests");

@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "common/operation_name.h"
 #include "common/random.h"
+#include "common/result_codes.h"
 #include "coordinator/journal/records.h"
 
 namespace jettyfleet {
@@ -36,7 +37,7 @@ std::string ClusterClaims::InUse(const std::string& cluster) const {
 absl::StatusOr<ClusterClaims::Claim> ClusterClaims::Take(const std::string& cluster, Claimant claimant) {
   if (const auto held = holders_.find(cluster); held != holders_.end()) {
     NoteRefusal(cluster, claimant, Holds(cluster, held->second));
-    return absl::FailedPreconditionError(InUse(cluster));
+    return RefusalError(v1::RESULT_CODE_CLUSTER_IN_USE, InUse(cluster));
   }
   const auto taken = holders_.emplace(cluster, std::move(claimant)).first;
   return Claim(&taken->first, Release{this});

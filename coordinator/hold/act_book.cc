@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "common/earlier_formats.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
 
@@ -12,15 +13,17 @@ namespace jettyfleet {
 namespace {
 
 absl::Status NoteIssued(const v1::JournalRecord& record, ActBook* book) {
-  const v1::ActionIssued& issued = record.action_issued();
+  v1::ActionIssued issued = record.action_issued();
+  AddMissingFields(book->id, &issued);
   if (book->FindAction(issued.action().id()) != nullptr) {
     return DoesNotFollow(record, absl::StrCat("action ", issued.action().id(), " was already issued"));
   }
   IssuedAction action;
   action.host = issued.host();
   action.node = issued.node();
-  action.purpose = PurposeOf(issued.action().id());
-  action.action = issued.action();
+  action.purpose = issued.purpose();
+  action.role = issued.role();
+  action.action = std::move(*issued.mutable_action());
   action.undo = issued.undo();
   action.issued_at = FromProto(record.at());
   book->actions.push_back(std::move(action));
@@ -93,8 +96,6 @@ v1::JournalRecord RecordOf(const ActBook& book, absl::Time now) {
   return record;
 }
 
-std::string PurposeOf(const std::string& action_id) { return action_id.substr(0, action_id.rfind('/')); }
-
 absl::Status DoesNotFollow(const v1::JournalRecord& record, absl::string_view why) {
   return absl::InvalidArgumentError(absl::StrCat("journal record ", record.sequence(), " of operation ",
                                                  record.operation_id(),
@@ -123,7 +124,7 @@ Goal JudgeGoal(const ActBook& book, const std::string& purpose, absl::Time fresh
 }
 
 StepResult NoAnswer(const ActBook& book, const std::string& purpose, absl::string_view what) {
-  return StepResult::Failed(v1::StopRequested::CAUSE_ACTION_FAILED,
+  return StepResult::Failed(v1::RESULT_CODE_ACTION_FAILED,
                             absl::StrCat("the agent on ", book.LastAttempt(purpose)->host, " did not ", what,
                                          "; see its log: journalctl -u jettyfleet-agent"));
 }

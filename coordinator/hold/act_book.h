@@ -19,6 +19,7 @@ struct IssuedAction {
   std::string node;  // the node being visited; empty for the lock
   // The action's id without its attempt: what it is for.
   std::string purpose;
+  v1::ActionIssued::Role role = v1::ActionIssued::ROLE_ORDINARY;
   v1::Action action;
   bool undo = false;
   absl::Time issued_at;
@@ -73,9 +74,6 @@ struct ActBook {
 
 // One of its records, to be filled in.
 v1::JournalRecord RecordOf(const ActBook& book, absl::Time now);
-
-// What the action "OPERATION/NODE/STEP/EPOCH.ATTEMPT" is for: its id without the last part.
-std::string PurposeOf(const std::string& action_id);
 
 absl::Status DoesNotFollow(const v1::JournalRecord& record, absl::string_view why);
 

@@ -40,7 +40,8 @@ StepResult EnsureServerState(const LbDrain& drain, const LeasedServer& server, A
   }
   if (drain.check_before_change) RETURN_UNLESS_DONE(drain.check_before_change(server, last != nullptr && last->ended));
   reach->Act(server.host, drain.node, purpose, SetServerAction(MakeLeasedServerChange(drain, server, state)),
-             kLbActionTimeout);
+             kLbActionTimeout,
+             server.has_inherited_lease ? v1::ActionIssued::ROLE_TAKE_OVER : v1::ActionIssued::ROLE_ORDINARY);
   return StepResult::Recorded("a change of a server's state");
 }
 

@@ -26,6 +26,8 @@ struct LeasedServer : ServerRef {
   bool is_foreign = false;
   // The server is in maintenance already. DrainServers leaves it there, because drain would let clients in again.
   bool stays_in_maint = false;
+  // An earlier operation has created the lease, which this one takes over.
+  bool has_inherited_lease = false;
 };
 
 // Lists the servers to drain for one node, and the terms of their leases. It holds pointers into the current

@@ -51,7 +51,7 @@ bool IsLeaseOnServer(const Lease& lease, const LeasedServer& server) {
 }
 
 StepResult RenewServerLease(const LbDrain& drain, const LeasedServer& server, const std::string& purpose,
-                            const LeaseNeed& need, Reach* reach) {
+                            v1::ActionIssued::Role role, const LeaseNeed& need, Reach* reach) {
   if (server.is_foreign) return StepResult::Done();
   const RecentAttempts attempts = RecentAttemptsAt(reach->book, purpose);
   const LeaseTerms terms = RequestedTermsOf(server, reach->book);
@@ -68,7 +68,7 @@ StepResult RenewServerLease(const LbDrain& drain, const LeasedServer& server, co
   ServerChange change = MakeLeasedServerChange(drain, server, v1::LbServerFact::ADMIN_STATE_MAINT);
   // A renewal never weakens a lease that outlasts the coordinator.
   change.ends_in_silence &= terms.ends_with_coordinator && !need.outlasts_coordinator;
-  reach->Act(server.host, server.node, purpose, SetServerAction(change), kLbActionTimeout);
+  reach->Act(server.host, server.node, purpose, SetServerAction(change), kLbActionTimeout, role);
   return StepResult::Recorded("a change of a server's state");
 }
 

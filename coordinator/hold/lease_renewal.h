@@ -49,7 +49,7 @@ bool IsLeaseOnServer(const Lease& lease, const LeasedServer& server);
 // Renews the lease that keeps the server in maintenance if `need` asks for that. It returns Done if the lease meets the
 // need, and Waiting while an answer or the next attempt is awaited. `purpose` is the prefix of the action's id.
 StepResult RenewServerLease(const LbDrain& drain, const LeasedServer& server, const std::string& purpose,
-                            const LeaseNeed& need, Reach* reach);
+                            v1::ActionIssued::Role role, const LeaseNeed& need, Reach* reach);
 
 }  // namespace jettyfleet
 

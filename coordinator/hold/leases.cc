@@ -44,8 +44,7 @@ Lease LeaseArmedBy(const IssuedAction& action) {
   switch (action.action.kind_case()) {
     case v1::Action::kEvictNode:
       lease.id = action.action.evict_node().lease_id();
-      lease.kind = IsAddressLease(lease.id, action.action.operation_id(), action.node) ? LeaseKind::kAddressBan
-                                                                                       : LeaseKind::kEviction;
+      lease.kind = action.role == v1::ActionIssued::ROLE_ADDRESS_BAN ? LeaseKind::kAddressBan : LeaseKind::kEviction;
       break;
     case v1::Action::kStandbyNode:
       lease.kind = LeaseKind::kEviction;
@@ -173,12 +172,8 @@ std::string AddressLeaseId(const std::string& operation_id, const std::string& n
   return absl::StrCat(CibLeaseId(operation_id, node), "-ip", index == 0 ? "" : absl::StrCat(index + 1));
 }
 
-bool IsAddressLease(const std::string& lease_id, const std::string& operation_id, const std::string& node) {
-  return absl::StartsWith(lease_id, AddressLeaseId(operation_id, node, 0));
-}
-
 bool IsAddressBanOf(const v1::CibEntryFact& entry, const std::string& operation_id) {
-  return !operation_id.empty() && IsAddressLease(entry.id(), operation_id, entry.node());
+  return !operation_id.empty() && absl::StartsWith(entry.id(), AddressLeaseId(operation_id, entry.node(), 0));
 }
 
 std::string OperationOf(const v1::CibEntryFact& entry) {

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 
@@ -37,13 +38,6 @@ std::string HeldBy(const v1::CibEntryFact& lock) {
                       "; wait until it ends, or abort it");
 }
 
-v1::StopRequested Verdict(v1::StopRequested::Cause cause, std::string reason) {
-  v1::StopRequested verdict;
-  verdict.set_cause(cause);
-  verdict.set_reason(std::move(reason));
-  return verdict;
-}
-
 void AskForLock(const HostView& dc, bool renews, const LockOptions& options, Reach* reach) {
   // An action that is in flight has to end under the lock, however long the operator allows it to take.
   const absl::Duration duration = options.duration.value_or(std::max(kLockDuration, 4 * reach->book.change_timeout));
@@ -66,9 +60,9 @@ const HostView* AwaitDc(absl::Duration timeout, Reach* reach, LockVerdict* verdi
   if (dc != nullptr && dc->fresh.cluster >= since) return dc;
   const absl::Time deadline = since + timeout;
   if (reach->now >= deadline) {
-    *verdict = Verdict(v1::StopRequested::CAUSE_GATE,
-                       absl::StrCat("there was no DC with quorum for ", absl::FormatDuration(reach->now - since),
-                                    "; 'jettyfleet status' shows which agents are connected"));
+    *verdict = MakeStop(v1::RESULT_CODE_QUORUM_AT_RISK,
+                        absl::StrCat("there was no DC with quorum for ", absl::FormatDuration(reach->now - since),
+                                     "; 'jettyfleet status' shows which agents are connected"));
   }
   reach->WakeAt(deadline);
   return nullptr;
@@ -95,21 +89,21 @@ LockVerdict LookForLock(const IssuedAction& last, int attempts, absl::Duration t
     const absl::Time deadline = since + 2 * timeout;
     reach->WakeAt(deadline);
     if (reach->now < deadline) return std::nullopt;
-    return Verdict(v1::StopRequested::CAUSE_GATE,
-                   absl::StrCat("the CIB could not be read on ", dc->host, " (", error.empty() ? "no answer" : error,
-                                "), so it is unknown who holds the cluster's lock; see the agent's log on that node: "
-                                "journalctl -u jettyfleet-agent"));
+    return MakeStop(v1::RESULT_CODE_AGENT_NOT_REPORTING,
+                    absl::StrCat("the CIB could not be read on ", dc->host, " (", error.empty() ? "no answer" : error,
+                                 "), so it is unknown who holds the cluster's lock; see the agent's log on that node: "
+                                 "journalctl -u jettyfleet-agent"));
   }
   const v1::CibEntryFact* lock = FindLock(*dc);
   // A lock that has ended holds nobody up, and whoever acquires the lock replaces it.
   if (lock != nullptr && lock->has_ends_at() && FromProto(lock->ends_at()) <= reach->now) lock = nullptr;
   if (lock != nullptr && !IsLockOf(*lock, reach->view, reach->book.id)) {
-    return Verdict(v1::StopRequested::CAUSE_GATE, HeldBy(*lock));
+    return MakeStop(v1::RESULT_CODE_CLUSTER_IN_USE, HeldBy(*lock));
   }
   if (attempts >= kForwardAttempts) {
-    return Verdict(v1::StopRequested::CAUSE_ACTION_FAILED,
-                   absl::StrCat("the agent on ", last.host, " did not answer ", attempts,
-                                " attempts to take the lock in time; see its log: journalctl -u jettyfleet-agent"));
+    return MakeStop(v1::RESULT_CODE_ACTION_FAILED,
+                    absl::StrCat("the agent on ", last.host, " did not answer ", attempts,
+                                 " attempts to take the lock in time; see its log: journalctl -u jettyfleet-agent"));
   }
   AskForLock(*dc, /*renews=*/lock != nullptr, options, reach);
   return std::nullopt;
@@ -249,20 +243,21 @@ LockVerdict TakeLock(absl::Duration timeout, Reach* reach, const LockOptions& op
   }
   if (AwaitRemoval(*last, timeout, options, reach)) return std::nullopt;
   const std::string who = last->result.has_lock() ? HeldBy(last->result.lock()) : last->result.message();
-  return Verdict(
-      last->Answered(Result::OUTCOME_REFUSED) ? v1::StopRequested::CAUSE_GATE : v1::StopRequested::CAUSE_ACTION_FAILED,
-      absl::StrCat("the cluster's lock could not be taken on ", last->host, ": ", who));
+  return MakeStop(!last->Answered(Result::OUTCOME_REFUSED) ? v1::RESULT_CODE_ACTION_FAILED
+                  : last->result.has_lock()                ? v1::RESULT_CODE_CLUSTER_IN_USE
+                                                           : v1::RESULT_CODE_GATE_CLOSED,
+                  absl::StrCat("the cluster's lock could not be taken on ", last->host, ": ", who));
 }
 
 LockVerdict KeepLock(Reach* reach, const LockOptions& options) {
   const LockState lock = JudgeLock(reach->book);
   const LockLook look = LookWhetherItStands(reach);
   if (look.stands == v1::ANSWER_NO) {
-    return Verdict(v1::StopRequested::CAUSE_CLUSTER,
-                   absl::StrCat("the operation's lock is gone: ", WhyLost(look.lock, *reach)));
+    return MakeStop(v1::RESULT_CODE_CLUSTER_CHANGED,
+                    absl::StrCat("the operation's lock is gone: ", WhyLost(look.lock, *reach)));
   }
   if (reach->now >= lock.ReserveBegins()) {
-    return Verdict(v1::StopRequested::CAUSE_CLUSTER, "the cluster's lock could not be renewed in time");
+    return MakeStop(v1::RESULT_CODE_CLUSTER_CHANGED, "the cluster's lock could not be renewed in time");
   }
   reach->WakeAt(lock.ReserveBegins());
   RenewWhenDue(lock, look, options, reach);

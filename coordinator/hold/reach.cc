@@ -53,24 +53,24 @@ void Reach::EndAction(const IssuedAction& action, const v1::ActionResult& result
 }
 
 void Reach::Act(const std::string& host, const std::string& node, const std::string& purpose, const v1::Action& kind,
-                absl::Duration timeout) {
-  Issue(host, node, purpose, kind, timeout, /*undo=*/false);
+                absl::Duration timeout, v1::ActionIssued::Role role) {
+  Issue(host, node, purpose, kind, timeout, /*undo=*/false, role);
 }
 
 void Reach::Undo(const std::string& host, const std::string& node, const std::string& purpose, const v1::Action& kind,
                  absl::Duration timeout) {
-  Issue(host, node, purpose, kind, timeout, /*undo=*/true);
+  Issue(host, node, purpose, kind, timeout, /*undo=*/true, v1::ActionIssued::ROLE_ORDINARY);
 }
 
 void Reach::Issue(const std::string& host, const std::string& node, const std::string& purpose, v1::Action action,
-                  absl::Duration timeout, bool undo) {
+                  absl::Duration timeout, bool undo, v1::ActionIssued::Role role) {
   // With the epoch: an undo that went out while the journal was full is not known after a restart, and its id must not
   // be used again, since agents answer an id that they have done without doing it.
   const auto before =
       std::count_if(book.actions.begin(), book.actions.end(),
                     [&purpose](const IssuedAction& one) { return one.purpose == purpose; }) +
-      std::count_if(decision_.actions.begin(), decision_.actions.end(),
-                    [&purpose](const SendAction& one) { return PurposeOf(one.action.id()) == purpose; });
+      std::count_if(decision_.records.begin(), decision_.records.end(),
+                    [&purpose](const v1::JournalRecord& one) { return one.action_issued().purpose() == purpose; });
   action.set_id(absl::StrCat(purpose, "/", view.epoch, ".", before + 1));
   action.set_epoch(view.epoch);
   // An undo of what another operation has left goes under that one's name.
@@ -86,6 +86,8 @@ void Reach::Issue(const std::string& host, const std::string& node, const std::s
   issued->set_node(node);
   *issued->mutable_action() = action;
   issued->set_undo(undo);
+  issued->set_role(role);
+  issued->set_purpose(purpose);
   decision_.actions.push_back({host, std::move(action), undo});
 }
 

@@ -76,7 +76,7 @@ class Reach {
   // Records and sends the next attempt at `purpose` (a path under the operation's id). An act gets a deadline for its
   // beginning; an undo is never too late.
   void Act(const std::string& host, const std::string& node, const std::string& purpose, const v1::Action& kind,
-           absl::Duration timeout);
+           absl::Duration timeout, v1::ActionIssued::Role role = v1::ActionIssued::ROLE_ORDINARY);
   void Undo(const std::string& host, const std::string& node, const std::string& purpose, const v1::Action& kind,
             absl::Duration timeout);
   void EndAction(const IssuedAction& action, const v1::ActionResult& result, bool unanswered);
@@ -110,7 +110,7 @@ class Reach {
 
  private:
   void Issue(const std::string& host, const std::string& node, const std::string& purpose, v1::Action action,
-             absl::Duration timeout, bool undo);
+             absl::Duration timeout, bool undo, v1::ActionIssued::Role role);
 };
 
 }  // namespace jettyfleet

@@ -2,9 +2,9 @@
 
 namespace jettyfleet {
 
-StepResult StepResult::Failed(v1::StopRequested::Cause cause, std::string reason) {
+StepResult StepResult::Failed(v1::ResultCode code, std::string reason) {
   StepResult result(State::kFailed, "", std::move(reason));
-  result.cause_ = cause;
+  result.code_ = code;
   return result;
 }
 

@@ -38,7 +38,7 @@ class [[nodiscard]] StepResult {
   static StepResult Waiting(absl::string_view for_what) { return {State::kWaiting, for_what, ""}; }
   static StepResult Recorded(absl::string_view what) { return {State::kRecorded, what, ""}; }
   static StepResult DoneIf(bool done, absl::string_view waits_for) { return done ? Done() : Waiting(waits_for); }
-  static StepResult Failed(v1::StopRequested::Cause cause, std::string reason);
+  static StepResult Failed(v1::ResultCode code, std::string reason);
   static StepResult Move(std::vector<v1::StepEntered> moves);
   static StepResult EndNode(v1::NodeReport report);
   static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
@@ -52,7 +52,7 @@ class [[nodiscard]] StepResult {
 
   // Returns the remark of Done, the text of Waiting or Recorded, or the reason of Failed.
   absl::string_view text() const { return literal_.empty() ? absl::string_view(text_) : literal_; }
-  v1::StopRequested::Cause cause() const { return cause_; }
+  v1::ResultCode code() const { return code_; }
   const std::vector<v1::StepEntered>& moves() const { return moves_; }
   // Returns the node's report. It may be called only if state() is kEndNode.
   const v1::NodeReport& report() const { return *report_; }
@@ -68,7 +68,7 @@ class [[nodiscard]] StepResult {
   State state_;
   absl::string_view literal_;
   std::string text_;
-  v1::StopRequested::Cause cause_ = v1::StopRequested::CAUSE_UNSPECIFIED;
+  v1::ResultCode code_ = v1::RESULT_CODE_UNSPECIFIED;
   std::vector<v1::StepEntered> moves_;
   std::shared_ptr<const v1::NodeReport> report_;
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 
 namespace jettyfleet {
 namespace {
@@ -39,10 +40,9 @@ v1::JournalRecord ResumedRecord(const RecordHead& head, const v1::OperationResum
   return record;
 }
 
-v1::JournalRecord StopRecord(const RecordHead& head, v1::StopRequested::Cause cause, const std::string& reason) {
+v1::JournalRecord StopRecord(const RecordHead& head, v1::ResultCode code, const std::string& reason) {
   v1::JournalRecord record = Headed(head);
-  record.mutable_stop_requested()->set_cause(cause);
-  record.mutable_stop_requested()->set_reason(reason);
+  *record.mutable_stop_requested() = MakeStop(code, reason);
   return record;
 }
 

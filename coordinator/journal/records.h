@@ -24,7 +24,7 @@ struct RecordHead {
 v1::JournalRecord EventRecord(const RecordHead& head, const std::string& host, const std::string& text);
 v1::JournalRecord OperationBeganRecord(const RecordHead& head, const v1::DrillSpec& spec);
 v1::JournalRecord ResumedRecord(const RecordHead& head, const v1::OperationResumed& how);
-v1::JournalRecord StopRecord(const RecordHead& head, v1::StopRequested::Cause cause, const std::string& reason);
+v1::JournalRecord StopRecord(const RecordHead& head, v1::ResultCode code, const std::string& reason);
 // The storing of the description, which belongs to no operation, and then the apply's beginning.
 std::vector<v1::JournalRecord> ApplyBeganRecords(const RecordHead& head, const v1::ClusterDescription& description,
                                                  bool allow_disruption);

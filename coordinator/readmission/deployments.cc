@@ -34,13 +34,15 @@ void RecordRollback(const Operation& rollback, v1::ClusterHolds* record) {
   summary->set_id(rollback.id);
   summary->set_state(StateOf(rollback));
   summary->set_reason(rollback.end.value_or(v1::OperationEnded()).reason());
+  summary->set_code(rollback.end.value_or(v1::OperationEnded()).code());
 }
 
 void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::ClusterHolds* record) {
   const bool has_changed_a_node = absl::c_any_of(
       operation.nodes, [&operation](const std::string& node) { return MayHaveChanged(operation, node); });
   // A first part that has changed nothing is not in effect, and is always the newest entry.
-  if (!has_changed_a_node && EarlierPartId(operation.id).empty()) return record->mutable_deployments()->RemoveLast();
+  if (!has_changed_a_node && !operation.spec.rollout().has_continues())
+    return record->mutable_deployments()->RemoveLast();
   const v1::OperationState state = operation.end->state();
   *deployment->mutable_ended_at() = ToProto(operation.ended_at);
   deployment->set_reason(operation.end->reason());
@@ -64,7 +66,7 @@ void RecordDeployment(const Operation& operation, v1::ClusterHolds* record) {
   if (!operation.policy.changes_release() || operation.spec.who() == kAutomaticRepairAuthor) return;
   if (!rollout.rolls_back().empty()) return RecordRollback(operation, record);
   v1::Deployment* deployment = FindDeployment(operation.id, record);
-  if (deployment == nullptr) deployment = FindDeployment(EarlierPartId(operation.id), record);
+  if (deployment == nullptr) deployment = FindDeployment(rollout.continues().id(), record);
   if (deployment == nullptr) {
     if (record->deployments_size() >= kMaxDeployments) record->mutable_deployments()->DeleteSubrange(0, 1);
     deployment = record->add_deployments();

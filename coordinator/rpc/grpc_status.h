@@ -8,23 +8,14 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "absl/strings/cord.h"
+#include "common/result_codes.h"
 
 namespace jettyfleet {
 
-// A status may have details, which tell its case from others of the same code.
-inline constexpr char kDetailsPayload[] = "jettyfleet/details";
-inline absl::Status WithDetails(absl::Status status, const std::string& details) {
-  status.SetPayload(kDetailsPayload, absl::Cord(details));
-  return status;
-}
-inline std::string DetailsOf(const absl::Status& status) {
-  return std::string(status.GetPayload(kDetailsPayload).value_or(absl::Cord()));
-}
-
 // Both count their codes alike (canonical codes).
 inline grpc::Status ToGrpc(const absl::Status& status) {
-  return grpc::Status(static_cast<grpc::StatusCode>(status.code()), std::string(status.message()), DetailsOf(status));
+  return grpc::Status(static_cast<grpc::StatusCode>(status.code()), std::string(status.message()),
+                      RefusalCodeName(status));
 }
 
 // What grows with the fleet or with time comes in pages of about so much. The core makes one in a few milliseconds.

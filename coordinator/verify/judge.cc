@@ -85,12 +85,16 @@ void JudgeNodes(const ClusterView& view, const v1::ClusterFact* cluster, std::ve
     for (const v1::ClusterNodeFact& node : cluster->nodes()) {
       named.insert(node.name());
       const std::string trouble = NodeTrouble(view.description, node);
-      findings->push_back(Finding(absl::StrCat("node ", node.name()), trouble.empty() ? v1::ANSWER_YES : v1::ANSWER_NO,
-                                  trouble.empty() ? "online" : trouble));
+      findings->push_back(
+          About({v1::VerifyFinding::KIND_HOST, {node.name()}},
+                Finding(absl::StrCat("node ", node.name()), trouble.empty() ? v1::ANSWER_YES : v1::ANSWER_NO,
+                        trouble.empty() ? "online" : trouble)));
       const auto host = view.nodes.find(node.name());
       if (host == view.nodes.end() || !host->second.connected) {
-        findings->push_back(Finding(absl::StrCat("agent ", node.name()), v1::ANSWER_UNSPECIFIED,
-                                    WhyNotConnected(view, host == view.nodes.end() ? HostView() : host->second)));
+        findings->push_back(
+            About({v1::VerifyFinding::KIND_HOST, {node.name()}},
+                  Finding(absl::StrCat("agent ", node.name()), v1::ANSWER_UNSPECIFIED,
+                          WhyNotConnected(view, host == view.nodes.end() ? HostView() : host->second))));
       }
     }
     if (cluster->maintenance_mode()) {
@@ -104,18 +108,22 @@ void JudgeNodes(const ClusterView& view, const v1::ClusterFact* cluster, std::ve
                                                  "is not part of any application in the description")));
         continue;
       }
-      findings->push_back(Finding(absl::StrCat("failure of ", failure.resource()), v1::ANSWER_NO,
-                                  absl::StrCat(failure.operation(), " failed on ", failure.node(), ": ",
-                                               failure.status(), failure.exit_reason().empty() ? "" : ": ",
-                                               failure.exit_reason(), "; ", WhatToDo(view, *cluster, failure))));
+      findings->push_back(About({v1::VerifyFinding::KIND_FAILED_ACTION, {failure.node()}},
+                                Finding(absl::StrCat("failure of ", failure.resource()), v1::ANSWER_NO,
+                                        absl::StrCat(failure.operation(), " failed on ", failure.node(), ": ",
+                                                     failure.status(), failure.exit_reason().empty() ? "" : ": ",
+                                                     failure.exit_reason(), "; ", WhatToDo(view, *cluster, failure)))));
     }
   }
   for (const auto& [name, host] : view.nodes) {
     if (HasLeft(view, name)) {
-      findings->push_back(
-          Finding(absl::StrCat("agent ", name), v1::ANSWER_YES, "not connected, and no longer a node of the cluster"));
+      findings->push_back(About(
+          {v1::VerifyFinding::KIND_HOST, {name}},
+          Finding(absl::StrCat("agent ", name), v1::ANSWER_YES, "not connected, and no longer a node of the cluster")));
     } else if (!named.contains(name) && !host.connected) {
-      findings->push_back(Finding(absl::StrCat("agent ", name), v1::ANSWER_UNSPECIFIED, WhyNotConnected(view, host)));
+      findings->push_back(
+          About({v1::VerifyFinding::KIND_HOST, {name}},
+                Finding(absl::StrCat("agent ", name), v1::ANSWER_UNSPECIFIED, WhyNotConnected(view, host))));
     }
   }
 }
@@ -166,7 +174,8 @@ void JudgeBalancers(const ClusterView& view, absl::Time since, std::vector<v1::V
       const std::string subject = absl::StrCat("server ", described.backend(), "/", server, " on ", described.host());
       const v1::LbServerFact* const found = FindServer(*host, described.backend(), server);
       if (found == nullptr || host->fresh.lb_servers < since) {
-        findings->push_back(Finding(subject, v1::ANSWER_UNSPECIFIED, "not observed"));
+        findings->push_back(About({v1::VerifyFinding::KIND_HOST, {node, described.host()}, described.resource()},
+                                  Finding(subject, v1::ANSWER_UNSPECIFIED, "not observed")));
         continue;
       }
       Serving fits{TakesTraffic(*found), StateWords(*found)};
@@ -183,7 +192,8 @@ void JudgeBalancers(const ClusterView& view, absl::Time since, std::vector<v1::V
         }
         absl::StrAppend(&fits.detail, ", set outside jettyfleet; if that is unintended, ", advice);
       }
-      findings->push_back(Finding(subject, fits.answer, std::move(fits.detail)));
+      findings->push_back(About({v1::VerifyFinding::KIND_HOST, {node, described.host()}, described.resource()},
+                                Finding(subject, fits.answer, std::move(fits.detail))));
     }
   }
 }
@@ -198,9 +208,17 @@ v1::VerifyFinding Finding(std::string subject, v1::Answer passed, std::string de
   return finding;
 }
 
+v1::VerifyFinding About(const FindingTopic& topic, v1::VerifyFinding finding) {
+  finding.set_kind(topic.kind);
+  finding.mutable_hosts()->Assign(topic.hosts.begin(), topic.hosts.end());
+  finding.set_resource(topic.resource);
+  return finding;
+}
+
 v1::VerifyFinding JudgeInstance(const HostView& host, const v1::ResourceDescription& resource, absl::Time since) {
   Serving serves = NodeServes(host, resource, since);
-  return Finding(absl::StrCat(resource.name(), " on ", host.host), serves.answer, std::move(serves.detail));
+  return About({v1::VerifyFinding::KIND_HOST, {host.host}, resource.name()},
+               Finding(absl::StrCat(resource.name(), " on ", host.host), serves.answer, std::move(serves.detail)));
 }
 
 std::vector<v1::VerifyFinding> JudgeCluster(const ClusterView& view, absl::Time since) {
@@ -228,16 +246,19 @@ std::vector<v1::VerifyFinding> JudgeCluster(const ClusterView& view, absl::Time 
     }
     const std::set<std::string> running = StartedOn(dc_report->cluster(), resource);
     const std::size_t expected = std::min<std::size_t>(InstancesWanted(resource, allowed), allowed);
-    findings.push_back(Finding(
-        absl::StrCat("instances of ", resource.name()), running.size() == expected ? v1::ANSWER_YES : v1::ANSWER_NO,
-        absl::StrCat(running.size(), " of ", expected, " started", running.empty() ? "" : ": ",
-                     absl::StrJoin(running, ", "),
-                     running.size() < expected ? ExplainMissingInstances(view.nodes.at(dc), resource) : "")));
+    findings.push_back(About(
+        {v1::VerifyFinding::KIND_INSTANCE_COUNT, {}, resource.name()},
+        Finding(absl::StrCat("instances of ", resource.name()),
+                running.size() == expected ? v1::ANSWER_YES : v1::ANSWER_NO,
+                absl::StrCat(running.size(), " of ", expected, " started", running.empty() ? "" : ": ",
+                             absl::StrJoin(running, ", "),
+                             running.size() < expected ? ExplainMissingInstances(view.nodes.at(dc), resource) : ""))));
     for (const std::string& node : running) {
       if (IsBalanced(view.description, resource.name()) && ServersFor(view, resource.name(), node).empty()) {
-        findings.push_back(
+        findings.push_back(About(
+            {v1::VerifyFinding::KIND_HOST, {node}, resource.name()},
             Finding(absl::StrCat(resource.name(), " on ", node), v1::ANSWER_NO,
-                    "the instance is running, but no load balancer in the description has a server for this node"));
+                    "the instance is running, but no load balancer in the description has a server for this node")));
       }
       const auto host = view.nodes.find(node);
       if (host == view.nodes.end()) continue;

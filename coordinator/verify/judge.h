@@ -33,6 +33,15 @@ std::vector<OverdueLease> OverdueLeases(const ClusterView& view, absl::Time now)
 
 v1::VerifyFinding Finding(std::string subject, v1::Answer passed, std::string detail);
 
+// Identifies what a finding is about, for code that has to act on it.
+struct FindingTopic {
+  v1::VerifyFinding::Kind kind;
+  std::vector<std::string> hosts;
+  std::string resource;
+};
+
+v1::VerifyFinding About(const FindingTopic& topic, v1::VerifyFinding finding);
+
 // One node's instance of one resource (NodeServes).
 v1::VerifyFinding JudgeInstance(const HostView& host, const v1::ResourceDescription& resource, absl::Time since);
 

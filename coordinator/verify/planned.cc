@@ -4,7 +4,6 @@
 #include <set>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
@@ -16,38 +15,16 @@
 namespace jettyfleet {
 namespace {
 
-// Whether only those nodes lack an instance of the resource that `subject` ("instances of NAME") is about.
-bool LackOnly(const ClusterView& view, const std::string& subject, const std::map<std::string, Absence>& held) {
+// Returns true if the resource has too few instances, and only absent nodes lack one.
+bool DoOnlyAbsentNodesLackInstance(const ClusterView& view, const std::string& name,
+                                   const std::map<std::string, Absence>& absent) {
   const HostView* const dc = DcView(view);
-  for (const v1::ResourceDescription& resource : view.description.resources()) {
-    if (dc == nullptr || subject != absl::StrCat("instances of ", resource.name())) continue;
-    std::set<std::string> lacking = AllowedNodes(view.description, resource, view);
-    for (const std::string& node : StartedOn(dc->report.cluster(), resource)) lacking.erase(node);
-    // Where none lacks one, there are too many.
-    return !lacking.empty() && std::all_of(lacking.begin(), lacking.end(),
-                                           [&held](const std::string& node) { return held.contains(node); });
-  }
-  return false;
-}
-
-// Returns true if `subject` is "failure of NAME", and all such failures are on nodes of the running operation.
-bool IsFailureInOperation(const ClusterView& view, const std::string& subject) {
-  const HostView* const dc = DcView(view);
-  if (dc == nullptr || !subject.starts_with("failure of ")) return false;
-  return absl::c_all_of(dc->report.cluster().failures(), [&](const v1::FailureFact& failure) {
-    return subject != absl::StrCat("failure of ", failure.resource()) ||
-           view.nodes_in_operation.contains(failure.node());
-  });
-}
-
-bool IsServerOf(const ClusterView& view, const std::string& subject, const std::string& node) {
-  return std::any_of(view.description.load_balancers().begin(), view.description.load_balancers().end(),
-                     [&](const v1::LoadBalancerDescription& balancer) {
-                       const auto server = balancer.servers().find(node);
-                       return server != balancer.servers().end() &&
-                              subject == absl::StrCat("server ", balancer.backend(), "/", server->second, " on ",
-                                                      balancer.host());
-                     });
+  const v1::ResourceDescription* const resource = FindResource(view, name);
+  if (dc == nullptr || resource == nullptr) return false;
+  std::set<std::string> lacking = AllowedNodes(view.description, *resource, view);
+  for (const std::string& node : StartedOn(dc->report.cluster(), *resource)) lacking.erase(node);
+  return !lacking.empty() &&
+         absl::c_all_of(lacking, [&absent](const std::string& node) { return absent.contains(node); });
 }
 
 // The last to end counts.
@@ -111,13 +88,16 @@ std::map<std::string, Absence> PlannedAbsences(const ClusterView& view, absl::Ti
 
 bool IsPlanned(const ClusterView& view, const v1::VerifyFinding& finding,
                const std::map<std::string, Absence>& absent) {
-  const std::string& subject = finding.subject();
-  if (IsFailureInOperation(view, subject)) return true;
-  return LackOnly(view, subject, absent) || std::any_of(absent.begin(), absent.end(), [&](const auto& absence) {
-           const std::string& node = absence.first;
-           return subject == absl::StrCat("node ", node) || subject == absl::StrCat("agent ", node) ||
-                  IsServerOf(view, subject, node) || absl::EndsWith(subject, absl::StrCat(" on ", node));
-         });
+  switch (finding.kind()) {
+    case v1::VerifyFinding::KIND_HOST:
+      return absl::c_any_of(finding.hosts(), [&absent](const std::string& host) { return absent.contains(host); });
+    case v1::VerifyFinding::KIND_INSTANCE_COUNT:
+      return DoOnlyAbsentNodesLackInstance(view, finding.resource(), absent);
+    case v1::VerifyFinding::KIND_FAILED_ACTION:
+      return view.nodes_in_operation.contains(finding.hosts(0));
+    default:
+      return false;
+  }
 }
 
 std::string UnplannedTroubleOf(const ClusterView& view, absl::Time now) {

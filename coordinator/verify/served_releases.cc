@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "common/finding_subjects.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/verify/judge.h"
 
@@ -45,21 +44,24 @@ void JudgeServedReleases(const ClusterView& view, std::vector<v1::VerifyFinding>
   const HostView* const dc = DcView(view);
   if (dc == nullptr || !dc->report.has_cib()) return;
   for (const v1::ResourceDescription& resource : view.description.resources()) {
-    const std::string subject = absl::StrCat(kReleasesSubject, resource.name());
+    const std::string subject = absl::StrCat("releases of ", resource.name());
     // During an operation, a node's page and its mark may have been read on either side of a switch.
     const std::string versions = FindLock(*dc) == nullptr ? UnexplainedVersions(view, *dc, resource) : "";
     if (!versions.empty()) {
-      findings->push_back(
+      findings->push_back(About(
+          {v1::VerifyFinding::KIND_RELEASES, {}, resource.name()},
           Finding(subject, v1::ANSWER_NO,
                   absl::StrCat("the nodes serve ", versions,
-                               ", but no rollout accounts for the difference; roll out the correct release again")));
+                               ", but no rollout accounts for the difference; roll out the correct release again"))));
     }
     for (const std::string& node : view.reinstalled) {
       if (!HoldsInstance(dc->report.cluster(), resource, node) || MarksOfNode(*dc, resource, node).empty()) continue;
-      findings->push_back(Finding(
-          subject, v1::ANSWER_UNSPECIFIED,
-          absl::StrCat(node, " was reinstalled, and its release has not been verified yet; see 'jettyfleet events ",
-                       view.cluster, "'")));
+      findings->push_back(About(
+          {v1::VerifyFinding::KIND_RELEASES, {}, resource.name()},
+          Finding(
+              subject, v1::ANSWER_UNSPECIFIED,
+              absl::StrCat(node, " was reinstalled, and its release has not been verified yet; see 'jettyfleet events ",
+                           view.cluster, "'"))));
     }
   }
 }

@@ -149,6 +149,7 @@ void FleetRun::Set(int part, v1::OperationState state, const std::string& detail
   if (changed.state() == state && changed.detail() == detail) return;
   changed.set_state(state);
   changed.set_detail(detail);
+  changed.clear_is_watched_longer();
   changed_parts_.insert(part);
 }
 
@@ -249,8 +250,9 @@ std::vector<v1::FleetPart> FleetRun::BeginMore(const Tally& tally, const Look& l
 void FleetRun::WatchLonger(int part, const std::string& trouble, absl::Time now) {
   const std::string& cluster = operation_.parts(part).cluster();
   if (now - unknown_since_.emplace(cluster, now).first->second < kTroubleCounts) return;
-  if (absl::StartsWith(operation_.parts(part).detail(), kWatchedLonger)) return;
+  if (operation_.parts(part).is_watched_longer()) return;
   Set(part, v1::OPERATION_STATE_PASSED, absl::StrCat(kWatchedLonger, trouble));
+  operation_.mutable_parts(part)->set_is_watched_longer(true);
   news_.push_back(absl::StrCat(operation_.id(), ": wave ", operation_.wave(), " is ", kWatchedLonger, "cluster ",
                                cluster, ": ", trouble));
 }
@@ -265,7 +267,7 @@ bool FleetRun::HasHeld(const Look& look, absl::Time now) {
     // What another operation does to it is no trouble, but hides whether there is any.
     const bool is_known = seen.holder.empty() && (seen.trouble.empty() || seen.is_lost);
     if (is_known) unknown_since_.erase(part.cluster());
-    if (is_known && absl::StartsWith(part.detail(), kWatchedLonger)) Set(i, part.state(), "");
+    if (is_known && part.is_watched_longer()) Set(i, part.state(), "");
     if (!is_known || seen.trouble.empty()) trouble_since_.erase(part.cluster());
     healthy = healthy && is_known && seen.trouble.empty();
     if (!is_known && seen.holder.empty()) WatchLonger(i, seen.trouble, now);

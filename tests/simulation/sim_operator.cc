@@ -58,9 +58,10 @@ absl::Status SimOperator::Resume(const std::string& id) {
   const Operation rollout = Replay(id);
   const absl::StatusOr<v1::DrillSpec> rest = ContinuationOf(rollout);
   if (!rest.ok()) return rest.status();
-  if (!Replay(NextPartId(id)).id.empty()) return absl::FailedPreconditionError("it has been resumed already");
+  if (!Replay(NextPartId(id, rollout.spec)).id.empty())
+    return absl::FailedPreconditionError("it has been resumed already");
   const absl::Status current = CheckMayResume(rollout, world_->coordinator().view().deployments);
-  return current.ok() ? world_->coordinator().Begin(NextPartId(id), *rest) : current;
+  return current.ok() ? world_->coordinator().Begin(NextPartId(id, rollout.spec), *rest) : current;
 }
 
 absl::Status SimOperator::Deploy(const std::string& archive) {
@@ -81,9 +82,11 @@ absl::Status SimOperator::RollBack(std::string id) {
     id = *chosen;
   }
   std::vector<Operation> earlier;
-  for (std::string part = EarlierPartId(id); !part.empty(); part = EarlierPartId(part)) earlier.push_back(Replay(part));
+  for (std::string part = rollout.spec.rollout().continues().id(); !part.empty();
+       part = earlier.back().spec.rollout().continues().id())
+    earlier.push_back(Replay(part));
   const Operation rollout = Replay(id);
-  if (!Replay(NextPartId(id)).id.empty()) return absl::FailedPreconditionError("it has been resumed");
+  if (!Replay(NextPartId(id, rollout.spec)).id.empty()) return absl::FailedPreconditionError("it has been resumed");
   const absl::Status current = CheckIsNotReplaced(rollout, world_->coordinator().view().deployments);
   if (!current.ok()) return current;
   const auto has_undone_it = [&id](const v1::OperationReport& other) {
@@ -157,9 +160,9 @@ void SimOperator::BeginFollowingOperation() {
   if (!followed_.insert(coordinator.runner()->operation().id).second) return;
   const Operation ended = coordinator.runner()->operation();
   if (const std::optional<v1::DrillSpec> again = NextTryOf(ended); again.has_value()) {
-    coordinator.Begin(NextTryId(ended.id), *again).IgnoreError();
+    coordinator.Begin(NextTryId(ended), *again).IgnoreError();
   } else if (WantsRollback(ended)) {
-    coordinator.Begin(FollowingRollbackId(ended.id), *RollbackOf(ended)).IgnoreError();
+    coordinator.Begin(FollowingRollbackId(ended.id), AutomaticRollbackOf(ended)).IgnoreError();
   }
 }
 

@@ -19,7 +19,9 @@ namespace {
 bool IsFailureHandledByStep(const IssuedAction& issued) {
   const v1::Action& action = issued.action;
   // The steps that send audit queries, predictions and lease renewals retry them until their own deadlines.
-  if (action.has_look_at_leftovers() || action.has_predict_transition() || IsRenewal(issued)) return true;
+  if (action.has_look_at_leftovers() || action.has_predict_transition() ||
+      issued.role == v1::ActionIssued::ROLE_RENEWAL)
+    return true;
   // A smoke test that could not run is retried, or left out if nobody has described it.
   if (action.has_run_smoke_test()) return true;
   // A `pcs resource cleanup` that was refused during a Pacemaker transition is sent again when the cluster is idle.

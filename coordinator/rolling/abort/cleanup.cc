@@ -81,7 +81,9 @@ bool HasFailedSmokeTest(const NodeRun& run, const StepContext& context) {
 bool HasFailedVerification(const NodeRun& run, absl::Time wait_until, const StepContext& context) {
   const Operation& operation = context.op;
   const bool is_late = context.now >= wait_until;
-  if (HasFailedSmokeTest(run, context) || (is_late && !ApplicationsToTest(run, context).empty())) return true;
+  if (HasFailedCheckBeforeUndrain(operation, run.node) || HasFailedSmokeTest(run, context) ||
+      (is_late && !ApplicationsToTest(run, context).empty()))
+    return true;
   if (!MayHaveChanged(operation, run.node) || !operation.policy.tests_nodes()) return false;
   const bool has_timed_out = is_late || operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
   const bool has_failed = context.dc != nullptr && context.resource != nullptr &&

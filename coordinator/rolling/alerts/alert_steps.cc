@@ -82,7 +82,7 @@ StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* c
   const absl::Time deadline = since + AlertSilenceTimeout(context->op);
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("a response from Prometheus");
-  return StepResult::Failed(v1::StopRequested::CAUSE_ALERTS_UNKNOWN,
+  return StepResult::Failed(v1::RESULT_CODE_ALERTS_UNKNOWN,
                             absl::StrCat("gate closed for ", run.node, ": ", why, DespiteAlertsHint(context->op)));
 }
 

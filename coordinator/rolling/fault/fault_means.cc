@@ -119,7 +119,7 @@ StepResult CheckFaultCapabilities(const NodeRun& run, StepContext* context) {
   if (const v1::FaultMeans* const means = FaultMeansOf(run, context->op)) {
     const std::string missing = FindMissingMeans(fault, policy, *means);
     if (missing.empty()) return StepResult::Done();
-    return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+    return StepResult::Failed(v1::RESULT_CODE_UNSAFE_SETUP,
                               absl::StrCat("this scenario is not possible on node ", run.node, ": ", missing));
   }
   if (ConnectedNode(context->view, run.node) == nullptr || context->resource == nullptr) {

@@ -42,18 +42,20 @@ class Gate : private GateParts {
     if (!HasResource()) return std::move(problems_);
     dc_ = DcView(view_);
     if (op_.policy.may_fence && node_ == view_.coordinator_node) {
-      Refuse(absl::StrCat("the coordinator runs on node ", node_,
+      Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+             absl::StrCat("the coordinator runs on node ", node_,
                           ", which this drill may fence; select the other nodes with --node"));
     }
     JudgeAgents();
     if (dc_ == nullptr) {
-      Wait("no DC with quorum, or the nodes disagree about the DC");
+      Wait(v1::RESULT_CODE_QUORUM_AT_RISK, "no DC with quorum, or the nodes disagree about the DC");
       return std::move(problems_);
     }
     JudgeViews();
     JudgeNodes();
     JudgeCluster();
-    for (const std::string& problem : UnmanagedProblems(op_, view_.description, dc_->report, node_)) Refuse(problem);
+    for (const std::string& problem : UnmanagedProblems(op_, view_.description, dc_->report, node_))
+      Refuse(v1::RESULT_CODE_UNSAFE_SETUP, problem);
     const std::vector<Application> applications = ApplicationsOf(op_, view_);
     JudgeInstances(applications.front());
     JudgeCib();
@@ -87,7 +89,7 @@ class Gate : private GateParts {
       if (host != nullptr) {
         JudgeHost(name, *host);
       } else if (!op_.IsAbsent(name)) {
-        Wait(absl::StrCat("the agent of node ", name, " is not connected"));
+        Wait(v1::RESULT_CODE_AGENT_NOT_REPORTING, absl::StrCat("the agent of node ", name, " is not connected"));
       }
     }
   }
@@ -100,14 +102,15 @@ class Gate : private GateParts {
       // It may be on its way back; what it sees until then is its own affair.
       if (op_.IsAbsent(name)) continue;
       if (fact.connected() == v1::ANSWER_NO) {
-        Refuse(absl::StrCat("node ", name, " is not connected to the cluster"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", name, " is not connected to the cluster"));
       } else if (fact.quorum().quorate() == v1::ANSWER_NO) {
-        Refuse(absl::StrCat("node ", name, " has no quorum"));
+        Refuse(v1::RESULT_CODE_QUORUM_AT_RISK, absl::StrCat("node ", name, " has no quorum"));
       } else if (fact.connected() != v1::ANSWER_YES || fact.quorum().quorate() != v1::ANSWER_YES) {
-        Wait(absl::StrCat("node ", name, " cannot determine whether it has quorum: ", fact.error(),
-                          fact.quorum().error()));
+        Wait(v1::RESULT_CODE_QUORUM_AT_RISK, absl::StrCat("node ", name, " cannot determine whether it has quorum: ",
+                                                          fact.error(), fact.quorum().error()));
       } else if (fact.dc() != dc_->host) {
-        Wait(absl::StrCat("node ", name, " reports DC '", fact.dc(), "', not '", dc_->host, "'"));
+        Wait(v1::RESULT_CODE_QUORUM_AT_RISK,
+             absl::StrCat("node ", name, " reports DC '", fact.dc(), "', not '", dc_->host, "'"));
       }
     }
   }
@@ -115,28 +118,30 @@ class Gate : private GateParts {
   void JudgeNodes() {
     for (const v1::ClusterNodeFact& node : Fact().nodes()) {
       if (node.unclean()) {
-        Refuse(absl::StrCat("node ", node.name(), " is unclean"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node.name(), " is unclean"));
       } else if (node.pending()) {
-        Wait(absl::StrCat("node ", node.name(), " is still joining"));
+        Wait(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node.name(), " is still joining"));
       } else if (op_.IsAbsent(node.name())) {
         continue;
       } else if (!node.online()) {
         const auto host = view_.nodes.find(node.name());
         const bool by_hand = host != view_.nodes.end() && IsOutByHand(host->second.report.maintenance());
-        Refuse(absl::StrCat("node ", node.name(), " is offline",
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE,
+               absl::StrCat("node ", node.name(), " is offline",
                             by_hand ? absl::StrCat(", ", WhoHasIt(host->second.report.maintenance())) : ""));
       } else if (node.standby_onfail() || (node.standby() && !MayStandBy(view_.description, node.name()))) {
         if (!node.standby_onfail() && MayDoTaskIn(node.name())) continue;
-        Refuse(absl::StrCat(
-            "node ", node.name(), " is in standby",
-            op_.policy.runs_task
-                ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
-                               " --only cluster.nodes'), or update only that node with --node ", node.name())
-                : ""));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE,
+               absl::StrCat(
+                   "node ", node.name(), " is in standby",
+                   op_.policy.runs_task
+                       ? absl::StrCat("; take it out of standby (see 'jettyfleet check ", view_.cluster,
+                                      " --only cluster.nodes'), or update only that node with --node ", node.name())
+                       : ""));
       } else if (node.maintenance() && !MayStandBy(view_.description, node.name())) {
-        Refuse(absl::StrCat("node ", node.name(), " is in maintenance"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node.name(), " is in maintenance"));
       } else if (node.shutdown()) {
-        Refuse(absl::StrCat("node ", node.name(), " is shutting down"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node.name(), " is shutting down"));
       }
     }
   }
@@ -156,7 +161,8 @@ class Gate : private GateParts {
     for (const v1::FailureFact& failure : Fact().failures()) {
       if (IsOthersProbe(view_, Fact(), failure)) continue;
       if (IsOfOthers(op_, view_, Fact(), failure)) continue;
-      Refuse(absl::StrCat("failed action ", failure.operation(), " of ", failure.resource(), " on ", failure.node(),
+      Refuse(v1::RESULT_CODE_FAILED_RESOURCE_ACTION,
+             absl::StrCat("failed action ", failure.operation(), " of ", failure.resource(), " on ", failure.node(),
                           "; find the cause; ", "'jettyfleet check ", view_.cluster,
                           " --only cluster.failures' says whether a cleanup is harmless"));
     }
@@ -170,8 +176,9 @@ class Gate : private GateParts {
     const std::string votes = !one_is_off                           ? VotesProblem(Fact(), accepts_no_fencing)
                               : op_.policy.node_may_leave_cluster() ? MarginProblem(Fact().quorum())
                                                                     : "";
-    if (!votes.empty()) Refuse(votes);
-    if (std::string stranded = WhyNodeCouldNotRejoin(op_, Fact(), node_); !stranded.empty()) Refuse(stranded);
+    if (!votes.empty()) Refuse(v1::RESULT_CODE_QUORUM_AT_RISK, votes);
+    if (std::string stranded = WhyNodeCouldNotRejoin(op_, Fact(), node_); !stranded.empty())
+      Refuse(v1::RESULT_CODE_UNSAFE_SETUP, stranded);
   }
 
   void JudgeInstances(const Application& application) {
@@ -187,11 +194,13 @@ class Gate : private GateParts {
         out_.begin(), out_.end(), [&](const std::string& name) { return MayBeOut(name) && started.count(name) == 0; });
     const std::string of = application.is_own ? "" : absl::StrCat(" of ", resource_->name());
     if (op_.planned && started.size() + gone != application.holders.size()) {
-      Wait(absl::StrCat(started.size(), " instances", of, " are started, expected ", application.holders.size()));
+      Wait(v1::RESULT_CODE_INSTANCE_UNHEALTHY,
+           absl::StrCat(started.size(), " instances", of, " are started, expected ", application.holders.size()));
     }
     const bool has_one = started.count(node_) > 0;
     if (application.is_own && !has_one && !op_.policy.runs_task) {
-      Refuse(absl::StrCat("node ", node_, " has no instance", ExplainMissingInstances(*dc_, *resource_)));
+      Refuse(v1::RESULT_CODE_INSTANCE_UNHEALTHY,
+             absl::StrCat("node ", node_, " has no instance", ExplainMissingInstances(*dc_, *resource_)));
     }
     if (application.is_own && TraitsOf(op_.spec).kills_main_process) JudgeMainProcess();
     for (const std::string& name : started) {
@@ -201,7 +210,8 @@ class Gate : private GateParts {
     if ((!application.is_own || op_.policy.runs_task) && !has_one) return;
     const int serving = std::ssize(CountPeers(view_, *resource_, {out_, since_}).healthy);
     if (serving < application.min_serving) {
-      Wait(absl::StrCat("other instances", of, " that answer HTTP: ", serving, ", required by ",
+      Wait(v1::RESULT_CODE_TOO_FEW_SERVING,
+           absl::StrCat("other instances", of, " that answer HTTP: ", serving, ", required by ",
                         application.is_own ? "" : "its ", "min_serving: ", application.min_serving));
     }
   }
@@ -212,7 +222,8 @@ class Gate : private GateParts {
     const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, *resource_);
     if (unit == nullptr || unit->main_pid() != 0 || UnitActive(*host, *resource_) != v1::ANSWER_YES) return;
     if (unit->sub_state() != "running" && unit->sub_state() != "exited") return;
-    Refuse(absl::StrCat("systemd does not track a main process for ", unit->unit(), " on ", node_,
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+           absl::StrCat("systemd does not track a main process for ", unit->unit(), " on ", node_,
                         " (typical of init scripts), so the cluster might never restart a killed JVM; use the "
                         "scenario unit-stop, or write a unit that runs Java in the foreground"));
   }
@@ -220,9 +231,11 @@ class Gate : private GateParts {
   void JudgeInstance(const v1::InstanceFact& instance) {
     if (!IsOurs(instance)) return;
     if (instance.failed() || instance.blocked()) {
-      Refuse(absl::StrCat("an instance of ", instance.resource(), " is ", instance.failed() ? "failed" : "blocked"));
+      Refuse(v1::RESULT_CODE_INSTANCE_UNHEALTHY,
+             absl::StrCat("an instance of ", instance.resource(), " is ", instance.failed() ? "failed" : "blocked"));
     } else if (instance.role() != "Stopped" && !IsStarted(instance)) {
-      Wait(absl::StrCat("an instance of ", instance.resource(), " is ", instance.role()));
+      Wait(v1::RESULT_CODE_INSTANCE_UNHEALTHY,
+           absl::StrCat("an instance of ", instance.resource(), " is ", instance.role()));
     }
   }
 
@@ -231,7 +244,8 @@ class Gate : private GateParts {
     // One that an absent node would hold, or one that is out; those that are started are counted.
     if (!op_.absent_nodes.empty() || (out_.size() > 1 && IsBeforeAct())) return;
     if (started.size() >= InstancesExpected(view_.description, *resource_, view_)) return;
-    Wait(absl::StrCat("an instance of ", resource_->name(), " is Stopped", NodesWithout(started),
+    Wait(v1::RESULT_CODE_INSTANCE_UNHEALTHY,
+         absl::StrCat("an instance of ", resource_->name(), " is Stopped", NodesWithout(started),
                       ExplainMissingInstances(*dc_, *resource_)));
   }
 
@@ -249,7 +263,8 @@ class Gate : private GateParts {
     if (host == nullptr) return;  // said before
     // Whether it was observed since the gate began is said before, too.
     const Serving serves = NodeServes(*host, *resource_, absl::InfinitePast());
-    if (serves.answer != v1::ANSWER_YES) Wait(absl::StrCat(resource_->name(), " on ", name, ": ", serves.detail));
+    if (serves.answer != v1::ANSWER_YES)
+      Wait(v1::RESULT_CODE_INSTANCE_UNHEALTHY, absl::StrCat(resource_->name(), " on ", name, ": ", serves.detail));
   }
 
   // What holds servers of this cluster on load balancers.
@@ -260,7 +275,8 @@ class Gate : private GateParts {
         if (lease->operation_id() == op_.id || FromProto(lease->ends_at()) <= now_) continue;
         // A quarantine matters only for an instance that the operation counts on, which JudgeServers checks.
         if (QuarantineOfLease(view_, name, *lease) != nullptr) continue;
-        Refuse(absl::StrCat("load balancer ", name, " still holds lease ", lease->id(), " on ", lease->target(),
+        Refuse(v1::RESULT_CODE_LEFTOVER_LEASE,
+               absl::StrCat("load balancer ", name, " still holds lease ", lease->id(), " on ", lease->target(),
                             "; run 'jettyfleet restore ", view_.cluster, "'"));
       }
     }
@@ -269,24 +285,26 @@ class Gate : private GateParts {
   void JudgeServers(const std::string& name) {
     const std::vector<ServerRef> servers = ServersFor(view_, resource_->name(), name);
     if (servers.empty() && view_.description.load_balancers_size() > 0) {
-      Refuse(absl::StrCat("no load balancer in the description has a server for node ", name));
+      Refuse(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY,
+             absl::StrCat("no load balancer in the description has a server for node ", name));
     }
     const v1::QuarantinedNode* const quarantine = FindQuarantine(view_, name, resource_->name());
     // A person may take the node out to repair it.
     if (quarantine != nullptr && (name != node_ || (!op_.policy.leaves_node_out && !IsBeforeAct()))) {
-      WaitOnce(DescribeQuarantine(*quarantine));
+      WaitOnce(v1::RESULT_CODE_NODE_IN_QUARANTINE, DescribeQuarantine(*quarantine));
     }
     for (const ServerRef& server : servers) {
       if (server.lb == nullptr) continue;  // said before
       const std::string what = absl::StrCat("server ", server.backend, "/", server.server, " on ", server.host);
       if (server.fact == nullptr) {
-        Wait(absl::StrCat(what, " is not reported"));
+        Wait(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY, absl::StrCat(what, " is not reported"));
       } else if (!server.fact->error().empty()) {
-        WaitOnce(absl::StrCat("load balancer ", server.host, ": ", server.fact->error(),
+        WaitOnce(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY,
+                 absl::StrCat("load balancer ", server.host, ": ", server.fact->error(),
                               AdviseToTakeOut(view_, server.host)));
       } else if (const Serving leads = LeadsTo(view_, server.host, *server.fact, name);
                  leads.answer != v1::ANSWER_YES) {
-        Refuse(absl::StrCat(what, " ", leads.detail));
+        Refuse(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY, absl::StrCat(what, " ", leads.detail));
       } else if (name == node_ && IsBeforeAct()) {
         continue;  // out of rotation by our hand
       } else if (quarantine == nullptr) {
@@ -296,8 +314,8 @@ class Gate : private GateParts {
   }
 
   // One cause, such as an admin socket that is gone, hides every server of a load balancer.
-  void WaitOnce(const std::string& text) {
-    if (FindBy(problems_, &GateProblem::text, text) == nullptr) Wait(text);
+  void WaitOnce(v1::ResultCode code, const std::string& text) {
+    if (FindBy(problems_, &GateProblem::text, text) == nullptr) Wait(code, text);
   }
 
   void JudgeServer(const std::string& node, const std::string& what, const v1::LbServerFact& fact) {
@@ -305,8 +323,8 @@ class Gate : private GateParts {
     if (TakesTraffic(fact) == v1::ANSWER_YES) return;
     const std::string problem = absl::StrCat(what, " is ", StateWords(fact));
     if (state == v1::LbServerFact::SERVER_STATE_OUT || state == v1::LbServerFact::SERVER_STATE_NOT_CHECKED)
-      return Refuse(problem);
-    Wait(problem);
+      return Refuse(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY, problem);
+    Wait(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY, problem);
     problems_.back().awaits_check = state == v1::LbServerFact::SERVER_STATE_AWAITS_CHECK || HasJustGot(node);
   }
 
@@ -346,6 +364,11 @@ std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView
                                    GateScope scope, absl::Time since, absl::Time now) {
   if (IsNodeUnderRepair(operation, node)) return JudgeRepairGate(operation, view, node, scope, since, now);
   return Gate(operation, view, node, scope, since, now).Judge();
+}
+
+const GateProblem& MainProblem(const std::vector<GateProblem>& problems) {
+  return *std::min_element(problems.begin(), problems.end(),
+                           [](const GateProblem& a, const GateProblem& b) { return a.kind < b.kind; });
 }
 
 std::string Describe(const std::vector<GateProblem>& problems) {

@@ -18,6 +18,7 @@ struct GateProblem {
     kSettles,  // may pass by itself, like a transition under way: the gate waits
     kNotSeen,  // not observed since the gate began: nothing is judged firm before it is
   };
+  v1::ResultCode code = v1::RESULT_CODE_GATE_CLOSED;
   std::string text;  // one line: what, where, what to do where that is not plain
   Kind kind = kFirm;
   // It passes with the load balancer's next checks, which may be minutes apart.
@@ -35,6 +36,9 @@ enum class GateScope {
 // Empty: the node may be visited. Facts read before `since` count as not seen.
 std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView& view, const std::string& node,
                                    GateScope scope, absl::Time since, absl::Time now);
+
+// Returns the problem that Describe names first. `problems` must not be empty.
+const GateProblem& MainProblem(const std::vector<GateProblem>& problems);
 
 // The first problems in one line.
 std::string Describe(const std::vector<GateProblem>& problems);

@@ -20,7 +20,8 @@ GateParts::GateParts(const Operation& op, const ClusterView& view, const std::st
 bool GateParts::HasResource() {
   resource_ = FindResource(view_, op_.spec.resource());
   if (resource_ != nullptr) return true;
-  Refuse(absl::StrCat("the description of cluster ", view_.cluster, " has no resource ", op_.spec.resource()));
+  Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+         absl::StrCat("the description of cluster ", view_.cluster, " has no resource ", op_.spec.resource()));
   return false;
 }
 
@@ -30,21 +31,25 @@ void GateParts::JudgeHost(const std::string& name, const HostView& host) {
   }
   for (const v1::LeaseFact& lease : host.report.leases()) {
     if (!IsFaultLease(lease) || lease.operation_id() == op_.id || FromProto(lease.ends_at()) <= now_) continue;
-    Refuse(absl::StrCat("node ", name, " still holds lease ", lease.id(), " (", lease.kind(), " of ", lease.target(),
+    Refuse(v1::RESULT_CODE_LEFTOVER_LEASE,
+           absl::StrCat("node ", name, " still holds lease ", lease.id(), " (", lease.kind(), " of ", lease.target(),
                         "); run 'jettyfleet restore ", view_.cluster, "'"));
   }
   const absl::Time by_its_clock = FromProto(host.report.cluster().observed_at());
   if (by_its_clock > now_ + kClockTolerance) {
-    Refuse(absl::StrCat("the clock of ", name, " is ", absl::FormatDuration(by_its_clock - now_),
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+           absl::StrCat("the clock of ", name, " is ", absl::FormatDuration(by_its_clock - now_),
                         " ahead of the coordinator's; correct the clock, because lease expiry depends on it"));
   }
 }
 
 bool GateParts::IsOurs(const v1::InstanceFact& instance) {
   if (instance.clone().empty()) {
-    Refuse(absl::StrCat(instance.resource(), " is not cloned; clone it with 'jettyfleet apply'"));
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+           absl::StrCat(instance.resource(), " is not cloned; clone it with 'jettyfleet apply'"));
   } else if (!instance.managed() || instance.disabled()) {
-    Refuse(absl::StrCat(instance.resource(), " is ", instance.disabled() ? "disabled" : "unmanaged"));
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+           absl::StrCat(instance.resource(), " is ", instance.disabled() ? "disabled" : "unmanaged"));
   } else {
     return true;
   }
@@ -52,16 +57,16 @@ bool GateParts::IsOurs(const v1::InstanceFact& instance) {
 }
 
 void GateParts::JudgePacemaker() {
-  if (Fact().maintenance_mode()) Refuse("the cluster is in maintenance mode");
+  if (Fact().maintenance_mode()) Refuse(v1::RESULT_CODE_UNSAFE_SETUP, "the cluster is in maintenance mode");
   if (std::string stay = WhyLeasesWouldStay(view_.cluster, dc_->report.cib()); !stay.empty()) {
-    Refuse(std::move(stay));
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP, std::move(stay));
   }
 }
 
 bool GateParts::HoldsOutAlong(const v1::CibEntryFact& entry) const {
   return std::any_of(out_.begin(), out_.end(), [&](const std::string& name) {
     // A virtual IP leaves its node before the node itself does.
-    if (IsBeforeAct() && IsAddressLease(entry.id(), op_.id, name)) return true;
+    if (IsBeforeAct() && entry.node() == name && IsAddressBanOf(entry, op_.id)) return true;
     return MayBeOut(name) && entry.id() == CibLeaseId(op_.id, name);
   });
 }
@@ -80,26 +85,28 @@ void GateParts::JudgeCib() {
     if (our_lock || HoldsOutAlong(entry) || IsAddressBanOf(entry, taken_back)) continue;
     if (view_.quarantine_bans.contains(entry.id())) continue;
     if (!taken_back.empty() && OperationOf(entry) == taken_back) {
-      Wait(absl::StrCat("the CIB still holds ", entry.id(), " from rollout ", taken_back,
-                        ", which has ended; the entry is being removed"));
+      Wait(v1::RESULT_CODE_LEFTOVER_LEASE, absl::StrCat("the CIB still holds ", entry.id(), " from rollout ",
+                                                        taken_back, ", which has ended; the entry is being removed"));
     } else {
-      Refuse(absl::StrCat("the CIB still holds ", entry.id(), " of operation ", OperationOf(entry),
+      Refuse(v1::RESULT_CODE_LEFTOVER_LEASE,
+             absl::StrCat("the CIB still holds ", entry.id(), " of operation ", OperationOf(entry),
                           "; remove it with 'jettyfleet restore ", view_.cluster, "'"));
     }
   }
-  if (!locked) Refuse("the CIB does not contain this operation's lock");
+  if (!locked) Refuse(v1::RESULT_CODE_CLUSTER_IN_USE, "the CIB does not contain this operation's lock");
 }
 
 void GateParts::WaitForRest() {
   if (Fact().idle() == v1::ANSWER_YES) return;
-  Wait(absl::StrCat("the cluster is not idle (", Fact().dc_state().empty() ? "unknown" : Fact().dc_state(), ")"));
+  Wait(v1::RESULT_CODE_CLUSTER_NOT_IDLE,
+       absl::StrCat("the cluster is not idle (", Fact().dc_state().empty() ? "unknown" : Fact().dc_state(), ")"));
 }
 
 std::vector<const v1::InstanceFact*> GateParts::Instances() {
   std::vector<const v1::InstanceFact*> instances = InstancesOf(Fact(), *resource_);
   if (!instances.empty()) return instances;
-  Refuse(
-      absl::StrCat("the cluster runs no resource systemd:", resource_->unit(), "; create it with 'jettyfleet apply'"));
+  Refuse(v1::RESULT_CODE_UNSAFE_SETUP, absl::StrCat("the cluster runs no resource systemd:", resource_->unit(),
+                                                    "; create it with 'jettyfleet apply'"));
   return {};
 }
 
@@ -108,8 +115,8 @@ void GateParts::JudgeBalancers() {
     if (lb.resource() != resource_->name() || NeedsNoReport(view_, lb)) continue;
     const HostView* const host = ConnectedLoadBalancer(view_, lb.host());
     if (host == nullptr) {
-      Wait(absl::StrCat("the agent of load balancer ", lb.host(), " is not connected",
-                        AdviseToTakeOut(view_, lb.host())));
+      Wait(v1::RESULT_CODE_AGENT_NOT_REPORTING, absl::StrCat("the agent of load balancer ", lb.host(),
+                                                             " is not connected", AdviseToTakeOut(view_, lb.host())));
     } else if (host->fresh.lb_servers < since_) {
       NotSeen(absl::StrCat("load balancer ", lb.host(), " has not been observed since the check began"));
     }

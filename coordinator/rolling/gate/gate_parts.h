@@ -18,9 +18,15 @@ class GateParts {
             absl::Time now);
 
  protected:
-  void Refuse(std::string text) { problems_.push_back({std::move(text), GateProblem::kFirm}); }
-  void Wait(std::string text) { problems_.push_back({std::move(text), GateProblem::kSettles}); }
-  void NotSeen(std::string text) { problems_.push_back({std::move(text), GateProblem::kNotSeen}); }
+  void Refuse(v1::ResultCode code, std::string text) {
+    problems_.push_back({code, std::move(text), GateProblem::kFirm});
+  }
+  void Wait(v1::ResultCode code, std::string text) {
+    problems_.push_back({code, std::move(text), GateProblem::kSettles});
+  }
+  void NotSeen(std::string text) {
+    problems_.push_back({v1::RESULT_CODE_AGENT_NOT_REPORTING, std::move(text), GateProblem::kNotSeen});
+  }
 
   const v1::ClusterFact& Fact() const { return dc_->report.cluster(); }
   bool IsBeforeAct() const { return scope_ == GateScope::kBeforeAct; }

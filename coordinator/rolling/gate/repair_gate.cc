@@ -21,7 +21,7 @@ class RepairGate : private GateParts {
     if (!HasResource()) return std::move(problems_);
     dc_ = DcView(view_);
     if (dc_ == nullptr) {
-      Wait("no DC with quorum, or the nodes disagree about the DC");
+      Wait(v1::RESULT_CODE_QUORUM_AT_RISK, "no DC with quorum, or the nodes disagree about the DC");
       return std::move(problems_);
     }
     JudgeNode();
@@ -36,21 +36,22 @@ class RepairGate : private GateParts {
   void JudgeNode() {
     const HostView* const host = ConnectedNode(view_, node_);
     if (host == nullptr) {
-      Wait(absl::StrCat("the agent of node ", node_, " is not connected"));
+      Wait(v1::RESULT_CODE_AGENT_NOT_REPORTING, absl::StrCat("the agent of node ", node_, " is not connected"));
     } else {
       JudgeHost(node_, *host);
     }
     if (dc_->host != node_) JudgeHost(dc_->host, *dc_);
     for (const v1::ClusterNodeFact& node : Fact().nodes()) {
       // Until it is fenced Pacemaker does nothing else.
-      if (node.unclean()) Wait(absl::StrCat("node ", node.name(), " is unclean"));
+      if (node.unclean()) Wait(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node.name(), " is unclean"));
       if (node.name() != node_ || node.unclean()) continue;
       if (node.pending()) {
-        Wait(absl::StrCat("node ", node_, " is still joining"));
+        Wait(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node_, " is still joining"));
       } else if (IsAway(Fact(), node_)) {
-        Refuse(absl::StrCat("node ", node_, " is offline, in standby or in maintenance"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE,
+               absl::StrCat("node ", node_, " is offline, in standby or in maintenance"));
       } else if (node.shutdown()) {
-        Refuse(absl::StrCat("node ", node_, " is shutting down"));
+        Refuse(v1::RESULT_CODE_NODE_UNAVAILABLE, absl::StrCat("node ", node_, " is shutting down"));
       }
     }
   }
@@ -83,14 +84,14 @@ class RepairGate : private GateParts {
       const std::size_t others = peers.serving.size() + peers.failing.size() + peers.unrouted.size() +
                                  absl::c_count_if(peers.unknown, is_connected);
       if (others >= needed) return;
-      return Wait(
-          absl::StrCat("other instances that might be serving: ", others, ", required by min_serving: ", needed));
+      return Wait(v1::RESULT_CODE_TOO_FEW_SERVING, absl::StrCat("other instances that might be serving: ", others,
+                                                                ", required by min_serving: ", needed));
     }
     // Out of rotation already, it is soonest back by going on.
     if (IsBeforeAct() || !TakesClients(view_, Fact(), *resource_, node_, since_)) return;
     if (peers.serving.size() >= needed) return;
-    Wait(absl::StrCat("other instances that receive client traffic: ", peers.serving.size(),
-                      ", required by min_serving: ", needed));
+    Wait(v1::RESULT_CODE_TOO_FEW_SERVING, absl::StrCat("other instances that receive client traffic: ",
+                                                       peers.serving.size(), ", required by min_serving: ", needed));
     // A load balancer sends no clients to a healthy node until it has noticed that the node is back.
     const auto is_healthy = [&peers](const std::string& node) { return peers.healthy.contains(node); };
     problems_.back().awaits_check = peers.serving.size() + absl::c_count_if(peers.unknown, is_healthy) >= needed;

@@ -3,8 +3,8 @@
 namespace jettyfleet {
 
 StepResult StepContext::Send(const std::string& host, const std::string& node, const std::string& purpose,
-                             const v1::Action& action, absl::Duration timeout) {
-  Act(host, node, purpose, action, timeout);
+                             const v1::Action& action, absl::Duration timeout, v1::ActionIssued::Role role) {
+  Act(host, node, purpose, action, timeout, role);
   return StepResult::Recorded("an action");
 }
 

@@ -39,7 +39,8 @@ class StepContext : public Reach {
   // Records `action` in the journal, to be sent to `host` once the record is durable. `purpose` is the prefix of the
   // action's id, which all retries share.
   StepResult Send(const std::string& host, const std::string& node, const std::string& purpose,
-                  const v1::Action& action, absl::Duration timeout);
+                  const v1::Action& action, absl::Duration timeout,
+                  v1::ActionIssued::Role role = v1::ActionIssued::ROLE_ORDINARY);
 
   // Records that the operation's target resource has reached `milestone`, such as "unit active", on `node`. `moved_to`
   // names the spare node that has taken over the instance, if any.

@@ -90,8 +90,6 @@ v1::Answer IsUnderTask(const Operation& operation, const ClusterView& view, cons
   return is_seen ? v1::ANSWER_NO : v1::ANSWER_UNSPECIFIED;
 }
 
-bool IsRenewal(const IssuedAction& action) { return absl::StrContains(action.purpose, "/renew-"); }
-
 absl::Time TaskDeadline(const Operation& operation, const std::string& node) {
   const std::vector<const IssuedAction*> attempts = operation.Attempts(PurposeOn(operation, node, "task"));
   if (attempts.empty()) return absl::InfiniteFuture();

@@ -24,9 +24,6 @@ bool TaskBegan(const Operation& operation, const std::string& node);
 // YES: it began, and the node comes back by itself when it has ended. UNSPECIFIED: its host has still to tell.
 v1::Answer IsUnderTask(const Operation& operation, const ClusterView& view, const std::string& node);
 
-// It was to prolong what keeps a node out while its task runs.
-bool IsRenewal(const IssuedAction& action);
-
 // When the program has to have ended and the host to be back; InfiniteFuture: it has not begun.
 absl::Time TaskDeadline(const Operation& operation, const std::string& node);
 

@@ -58,6 +58,11 @@ bool Operation::Touched(const std::string& node) const {
                      [&node](const IssuedAction& action) { return action.node == node && !action.only_looks(); });
 }
 
+bool Operation::HasSent(v1::ActionIssued::Role role, const std::string& node) const {
+  return std::any_of(actions.begin(), actions.end(),
+                     [&](const IssuedAction& action) { return action.role == role && action.node == node; });
+}
+
 bool Operation::IsBeforeFirstBaseline() const {
   return std::none_of(visits.begin(), visits.end(),
                       [](const NodeRun& run) { return run.ended || run.step >= v1::NODE_STEP_BASELINE; });

@@ -134,6 +134,7 @@ struct Operation : ActBook {
   // Returns true if an action that changes a node has been sent. Locking, inspecting and staging do not count.
   bool Touched() const;
   bool Touched(const std::string& node) const;
+  bool HasSent(v1::ActionIssued::Role role, const std::string& node) const;
   // Returns the start of a state's time limit. The limit starts again when the coordinator resumes the operation.
   absl::Time Since(const NodeRun& run, v1::NodeStep state) const { return std::max(run.Entered(state), resumed_at); }
   // Returns true until a node has passed its gate or was skipped.

@@ -138,11 +138,11 @@ StepResult RecordFindings(const v1::AuditEnded& audit, OnFinding on_finding, Ste
   if (on_finding == OnFinding::kOnlyRecord) return recorded;
   const std::vector<v1::AuditFinding> findings(audit.findings().begin(), audit.findings().end());
   if (const v1::AuditFinding* const worst = WorstFinding(findings)) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_AUDIT, DescribeFinding(*worst));
+    return StepResult::Failed(v1::RESULT_CODE_AUDIT_FAILED, DescribeFinding(*worst));
   }
   if (audit.surprises().empty()) return recorded;
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_AUDIT,
+      v1::RESULT_CODE_AUDIT_FAILED,
       absl::StrCat("Pacemaker did not behave as crm_simulate predicted: ", audit.surprises(0).text(),
                    "; see 'crm_mon -1' and Pacemaker's log on the DC"));
 }

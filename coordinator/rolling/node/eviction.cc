@@ -103,7 +103,7 @@ StepResult RecheckSafetyBeforeEviction(const NodeRun& run, StepContext* context)
   RETURN_UNLESS_DONE(AwaitOpenGate(run, GateScope::kBeforeAct, since, context));
   const absl::Duration time_left = EvictionDuration(run, *context);
   if (time_left >= kShortestHold) return StepResult::Done();
-  return StepResult::Failed(v1::StopRequested::CAUSE_DEADLINE,
+  return StepResult::Failed(v1::RESULT_CODE_DEADLINE_MISSED,
                             absl::StrCat("only ", absl::FormatDuration(time_left),
                                          " of the lease remains after draining ", run.node, "; use a longer lease"));
 }

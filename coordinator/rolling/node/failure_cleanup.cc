@@ -39,7 +39,7 @@ StepResult ClearFailuresOfPrimitive(const NodeRun& run, const std::string& primi
       return StepResult::Done();
     case Goal::kGaveUp:
       return StepResult::Failed(
-          v1::StopRequested::CAUSE_ACTION_FAILED,
+          v1::RESULT_CODE_ACTION_FAILED,
           absl::StrCat("the agent on ", dc.host, " did not answer the request to clean up; run 'pcs resource cleanup ",
                        primitive, " node=", run.node, "'"));
     case Goal::kWaiting:

@@ -31,15 +31,16 @@ void AddAlertAndSharedDirectoryProblems(const NodeRun& run, const StepContext& c
   const bool is_repair = IsNodeUnderRepair(context.op, run.node);
   // A repair does not wait for alerts, because it may be what ends them.
   const std::string firing = is_repair ? "" : FiringAlertsProblem(context);
-  if (!firing.empty()) problems->push_back({firing, GateProblem::kSettles});
+  if (!firing.empty()) problems->push_back({v1::RESULT_CODE_ALERT_ACTIVE, firing, GateProblem::kSettles});
   if (is_repair && !MayReleaseAffectServingNodes(context)) return;
   const std::optional<std::string>& shared = context.input.shared_directory;
   if (!shared.has_value()) {
-    problems->push_back({"agents have not yet reported whether nodes share a directory", GateProblem::kSettles});
+    problems->push_back({v1::RESULT_CODE_AGENT_NOT_REPORTING,
+                         "agents have not yet reported whether nodes share a directory", GateProblem::kSettles});
   } else if (!shared->empty() && !context.op.policy.leaves_node_out) {
     // A shared directory does not block `node out`, because work on the hardware cannot wait until it has been
     // separated.
-    problems->push_back({*shared, GateProblem::kFirm});
+    problems->push_back({v1::RESULT_CODE_UNSAFE_SETUP, *shared, GateProblem::kFirm});
   }
 }
 
@@ -75,13 +76,14 @@ StepResult AwaitOpenGate(const NodeRun& run, GateScope scope, absl::Time since, 
   const bool is_refused =
       HasProblemOfKind(problems, GateProblem::kFirm) && !HasProblemOfKind(problems, GateProblem::kNotSeen);
   const absl::Time deadline = std::max(since, run.Entered(v1::NODE_STEP_GATE)) + GateTimeout(run, problems, *context);
-  if (is_refused || context->now >= deadline) return GateClosedFailure(run, Describe(problems));
+  if (is_refused || context->now >= deadline)
+    return GateClosedFailure(run, MainProblem(problems).code, Describe(problems));
   context->WakeAt(deadline);
   return StepResult::Waiting("the gate to open");
 }
 
-StepResult GateClosedFailure(const NodeRun& run, const std::string& why) {
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, absl::StrCat("gate closed for ", run.node, ": ", why));
+StepResult GateClosedFailure(const NodeRun& run, v1::ResultCode code, const std::string& why) {
+  return StepResult::Failed(code, absl::StrCat("gate closed for ", run.node, ": ", why));
 }
 
 }  // namespace jettyfleet

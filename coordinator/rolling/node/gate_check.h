@@ -19,7 +19,7 @@ void PollGateFacts(absl::Time since, StepContext* context);
 StepResult AwaitOpenGate(const NodeRun& run, GateScope scope, absl::Time since, StepContext* context);
 
 // Returns the failure "gate closed for NODE: WHY".
-StepResult GateClosedFailure(const NodeRun& run, const std::string& why);
+StepResult GateClosedFailure(const NodeRun& run, v1::ResultCode code, const std::string& why);
 
 }  // namespace jettyfleet
 

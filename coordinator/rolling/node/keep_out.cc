@@ -35,8 +35,8 @@ StepResult KeepOut(const NodeRun& run, StepContext* context) {
     const std::string purpose = KeepPurpose(operation, run.node, server.key);
     // The operation does not wait for a retry, because the quarantine repeats a request that has failed.
     if (RecentAttemptsAt(operation, purpose).failures > 0) continue;
-    all.Merge(
-        RenewServerLease(drain, server, purpose, {.is_lost = operation.LastAttempt(purpose) == nullptr}, context));
+    all.Merge(RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_KEEP_OUT,
+                               {.is_lost = operation.LastAttempt(purpose) == nullptr}, context));
   }
   return all;
 }

@@ -22,7 +22,7 @@ namespace {
 StepResult FailRetryIfServerHasClients(const LeasedServer& server, bool is_retry) {
   if (!is_retry || server.fact == nullptr || TakesTraffic(*server.fact) != v1::ANSWER_YES) return StepResult::Done();
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_CLUSTER,
+      v1::RESULT_CODE_CLUSTER_CHANGED,
       absl::StrCat("node ", server.node,
                    " was down, but is now receiving client traffic again; start the rollout again"));
 }
@@ -58,7 +58,9 @@ LbDrain BuildLbDrain(const Operation& operation, const ClusterView& view, const 
     const int index = server.index;
     const bool is_foreign = IsHeldByOthers(operation, view, server);
     std::string lease_id = LeaseIdFor(server, operation, view);
+    const bool is_inherited = lease_id != LbLeaseId(operation.id, run.node, index);
     drain.servers.push_back({std::move(server), std::move(lease_id), LbName(index), is_foreign});
+    drain.servers.back().has_inherited_lease = is_inherited;
   }
   // A quarantined node passes its health check, so it would get clients if the lease ended with the coordinator.
   if (FindQuarantine(view, run.node, operation.spec.resource()) != nullptr) drain.ends_with_coordinator = false;

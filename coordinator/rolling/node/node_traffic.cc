@@ -102,16 +102,17 @@ StepResult AwaitRequests(const NodeRun& run, const Application& application, abs
   }
   if (context->op.policy.tolerates_timeouts) return StepResult::Done();
   if (!arrivals.has_value()) {
-    return RoutingFailure(context->op,
-                          absl::StrCat("the agent of ", node, " does not report whether ", resource,
-                                       " gets requests again; see journalctl -u jettyfleet-agent on that node"));
+    return StepResult::Failed(v1::RESULT_CODE_ROUTING_FAULT,
+                              absl::StrCat("the agent of ", node, " does not report whether ", resource,
+                                           " gets requests again; see journalctl -u jettyfleet-agent on that node"));
   }
-  return RoutingFailure(context->op,
-                        absl::StrCat(resource, " on ", node,
-                                     " is serving again, but has received no request through the load balancer for ",
-                                     absl::FormatDuration(limit),
-                                     ", so no other node can be taken out. Check why the load balancer sends no "
-                                     "traffic to this node, or change traffic_within in the description"));
+  return StepResult::Failed(
+      v1::RESULT_CODE_ROUTING_FAULT,
+      absl::StrCat(resource, " on ", node,
+                   " is serving again, but has received no request through the load balancer for ",
+                   absl::FormatDuration(limit),
+                   ", so no other node can be taken out. Check why the load balancer sends no "
+                   "traffic to this node, or change traffic_within in the description"));
 }
 
 }  // namespace
@@ -152,14 +153,6 @@ StepResult AwaitTrafficAfterReturn(const NodeRun& run, absl::Time since, StepCon
     if (all.ends_decision()) break;
   }
   return all;
-}
-
-StepResult RoutingFailure(const Operation& operation, std::string reason) {
-  const bool could_roll_back = absl::c_any_of(
-      operation.visits, [&operation](const NodeRun& run) { return MayHaveChanged(operation, run.node); });
-  return StepResult::Failed(
-      could_roll_back ? v1::StopRequested::CAUSE_CONNECTIONS : v1::StopRequested::CAUSE_ACTION_FAILED,
-      std::move(reason));
 }
 
 }  // namespace jettyfleet

@@ -24,9 +24,6 @@ bool ExpectsTrafficAfterReturn(const NodeRun& run, const StepContext& context);
 // Returns Done when the node has had requests again, and fails after the description's `traffic_within`.
 StepResult AwaitTrafficAfterReturn(const NodeRun& run, absl::Time since, StepContext* context);
 
-// Returns a failure of the load balancers. It starts no rollback, which would meet the same fault on every node.
-StepResult RoutingFailure(const Operation& operation, std::string reason);
-
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_NODE_NODE_TRAFFIC_H_

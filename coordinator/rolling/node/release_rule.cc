@@ -41,7 +41,7 @@ bool MayRewriteNodeAttributes(const std::string& purpose, const IssuedAction& la
 }
 
 StepResult CibWriteFailure(std::string why) {
-  return StepResult::Failed(v1::StopRequested::CAUSE_ACTION_FAILED, std::move(why));
+  return StepResult::Failed(v1::RESULT_CODE_ACTION_FAILED, std::move(why));
 }
 
 // Waits for the CIB to show a change of the release rule or attributes that the agent has confirmed. Fails after

@@ -24,7 +24,8 @@ StepResult ExtendLeasesForTest(const NodeRun& run, absl::Duration needed, StepCo
   for (const LeasedServer& server : drain.servers) {
     if (server.lb == nullptr || !HoldsLease(*server.lb, server.lease_id)) continue;
     if (WasReturnedToRotation(server, context->op)) continue;
-    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), {.time_left = needed}, context));
+    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
+                               {.time_left = needed}, context));
   }
   return all;
 }
@@ -32,7 +33,7 @@ StepResult ExtendLeasesForTest(const NodeRun& run, absl::Duration needed, StepCo
 StepResult SmokeTestFailure(const NodeRun& run, const Application& application, const Clearance& clearance) {
   const bool has_verdict = clearance.verdict == Clearance::Verdict::kFailed;
   const std::string subject = application.is_own ? "node" : absl::StrCat(application.resource->name(), " on node");
-  return StepResult::Failed(has_verdict ? v1::StopRequested::CAUSE_SMOKE_TEST : v1::StopRequested::CAUSE_ACTION_FAILED,
+  return StepResult::Failed(has_verdict ? v1::RESULT_CODE_SMOKE_TEST_FAILED : v1::RESULT_CODE_ACTION_FAILED,
                             absl::StrCat(subject, " ", run.node, " ", clearance.problem));
 }
 

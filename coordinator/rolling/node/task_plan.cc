@@ -56,7 +56,7 @@ StepResult FetchTaskPlan(const std::string& node, absl::Time since, StepContext*
   const bool is_connected = ConnectedNode(context->view, node) != nullptr;
   const absl::Time deadline = TaskPlanDeadline(node, CurrentPlanCallSince(purpose, since, context->op), *context);
   if (context->now >= deadline) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+    return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,
                               is_connected
                                   ? absl::StrCat("the agent on ", node, " did not report what task ", task.name(),
                                                  " would do; see its log: journalctl -u jettyfleet-agent")

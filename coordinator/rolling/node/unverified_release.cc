@@ -55,8 +55,8 @@ StepResult RenewLostServerLease(const NodeRun& run, const LbDrain& drain, const 
     // The server is out of rotation without this operation's lease, so somebody else took it out and it is left alone.
     return StepResult::Done();
   }
-  const StepResult renewal =
-      RenewServerLease(drain, server, purpose, {.outlasts_coordinator = true, .is_lost = true}, context);
+  const StepResult renewal = RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_RENEWAL,
+                                              {.outlasts_coordinator = true, .is_lost = true}, context);
   return renewal.ends_decision() ? renewal : StepResult::Done();
 }
 

@@ -6,6 +6,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/earlier_formats.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/release_parts.h"
@@ -28,6 +29,7 @@ absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
   operation->id = record.operation_id();
   operation->cluster = record.cluster();
   operation->spec = record.operation_began().spec();
+  AddMissingFields(operation->id, &operation->spec);
   operation->policy = PolicyOf(operation->spec);
   operation->change_timeout = FromProto(operation->spec.change_timeout());
   operation->began_at = FromProto(record.at());
@@ -190,6 +192,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kStopRequested:
       if (operation->stop.has_value()) return DoesNotFollow(record, "it was already stopped");
       operation->stop = record.stop_requested();
+      AddMissingFields(&*operation->stop);
       operation->stop_at = FromProto(record.at());
       return absl::OkStatus();
     case v1::JournalRecord::kAlertBaselineTaken:
@@ -230,6 +233,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kOperationEnded:
       if (operation->Current() != nullptr) return DoesNotFollow(record, "a node is still being processed");
       operation->end = record.operation_ended();
+      AddMissingFields(operation->stop.value_or(v1::StopRequested()).code(), &*operation->end);
       operation->ended_at = FromProto(record.at());
       return absl::OkStatus();
     case v1::JournalRecord::kCoordinatorStarted:

@@ -50,7 +50,7 @@ StepResult CheckNodeDeadline(const NodeRun& run, const StepDeadline* deadline, S
   if (context->now < end) return StepResult::Done();
   const std::string why = lease.at < step_end ? absl::StrCat("lease ", lease.lease_id, " was about to expire")
                                               : deadline->explain(run, *context);
-  return StepResult::Failed(v1::StopRequested::CAUSE_DEADLINE, absl::StrCat("node ", run.node, ": ", why));
+  return StepResult::Failed(v1::RESULT_CODE_DEADLINE_MISSED, absl::StrCat("node ", run.node, ": ", why));
 }
 
 }  // namespace jettyfleet

@@ -7,6 +7,7 @@
 #include "coordinator/fleet/membership.h"
 #include "coordinator/rolling/abort/cluster_problems.h"
 #include "coordinator/rolling/report/application_reports.h"
+#include "coordinator/rolling/report/remarks.h"
 #include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/kept_out.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -55,6 +56,7 @@ v1::OperationEnded BuildOperationEnd(const Operation& operation, const ClusterVi
                                      const std::string& lock_remark) {
   v1::OperationEnded end;
   end.set_state(FinalState(operation, view));
+  end.set_code(end.state() == v1::OPERATION_STATE_PASSED ? v1::RESULT_CODE_PASSED : operation.stop->code());
   if (operation.stop.has_value()) end.set_reason(FinalStopReason(operation, view, traffic));
   // The traffic totals of the entire operation are stored under the empty key.
   if (const auto total = traffic.windows.find(""); total != traffic.windows.end()) {
@@ -67,12 +69,16 @@ v1::OperationEnded BuildOperationEnd(const Operation& operation, const ClusterVi
   for (const v1::ApplicationReport& other : BuildTrafficReportsOfOtherApplications(operation, view, traffic)) {
     *end.add_applications() = other;
   }
-  if (const std::string guessed = RemarkOnGuessedProbeUrl(operation, view, traffic); !guessed.empty()) {
-    end.add_remarks(guessed);
-  }
-  for (const std::string& remark : Remarks(operation, view, end.traffic())) end.add_remarks(remark);
+  const auto add_remark = [&end](v1::RemarkCode code, const std::string& text) {
+    if (text.empty()) return;
+    end.add_remarks(text);
+    end.add_remark_codes(code);
+  };
+  add_remark(v1::REMARK_CODE_TRAFFIC_URL_GUESSED, RemarkOnGuessedProbeUrl(operation, view, traffic));
+  for (const v1::Remark& remark : Remarks(operation, Outcome(operation), view, end.traffic()))
+    add_remark(remark.code(), remark.text());
+  add_remark(v1::REMARK_CODE_LOCK_NOT_RELEASED, lock_remark);
   for (const std::string& node : NodesKeptOut(operation)) end.add_kept_out(node);
-  if (!lock_remark.empty()) end.add_remarks(lock_remark);
   return end;
 }
 

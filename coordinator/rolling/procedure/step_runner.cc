@@ -6,6 +6,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/hold/lock.h"
 #include "coordinator/rolling/abort/cleanup.h"
 #include "coordinator/rolling/abort/recover_lost_lease.h"
@@ -84,7 +85,7 @@ bool StepRunner::AcquireOrRenewLock() {
       is_held ? KeepLock(context_) : TakeLock(FromProto(context_->op.spec.gate_deadline()), context_);
   StepResult result = StepResult::DoneIf(is_held, "the cluster's lock");
   if (decision_is_over()) result = StepResult::Recorded("a request for the lock");
-  if (lost.has_value()) result = StepResult::Failed(lost->cause(), lost->reason());
+  if (lost.has_value()) result = StepResult::Failed(lost->code(), lost->reason());
   return ApplyStepResult(/*node=*/"", "lock", result);
 }
 
@@ -161,7 +162,7 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
       break;
     case StepResult::State::kFailed:
       decision.trace.push_back({node, step_name, "stops the operation:", std::string(result.text())});
-      RecordOperationStop(result.cause(), result.text());
+      RecordOperationStop(node, result.code(), result.text());
       break;
   }
   return false;
@@ -272,16 +273,16 @@ void StepRunner::RecordNodeReport(const v1::NodeReport& report) {
   *recorded->mutable_ended_at() = ToProto(context_->now);
 }
 
-void StepRunner::RecordOperationStop(v1::StopRequested::Cause cause, absl::string_view reason) {
+void StepRunner::RecordOperationStop(const std::string& node, v1::ResultCode code, absl::string_view reason) {
   v1::StopRequested* const stop = context_->Record(std::string(reason)).mutable_stop_requested();
-  stop->set_cause(cause);
-  stop->set_reason(std::string(reason));
+  *stop = MakeStop(code, std::string(reason));
+  stop->set_node(node);
 }
 
 void StepRunner::StopForBug(const std::string& problem) {
   context_->decision_.broken_invariants.push_back(problem);
   if (context_->op.is_stopped()) return;
-  RecordOperationStop(v1::StopRequested::CAUSE_ACTION_FAILED,
+  RecordOperationStop(/*node=*/"", v1::RESULT_CODE_COORDINATOR_FAULT,
                       absl::StrCat("a bug in jettyfleet stopped the operation: ", problem));
 }
 

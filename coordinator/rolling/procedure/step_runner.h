@@ -66,7 +66,7 @@ class StepRunner {
   void RecordTransition(const v1::StepEntered& move);
   void BuildReportAndFinishNode(const NodeRun& run);
   void RecordNodeReport(const v1::NodeReport& report);
-  void RecordOperationStop(v1::StopRequested::Cause cause, absl::string_view reason);
+  void RecordOperationStop(const std::string& node, v1::ResultCode code, absl::string_view reason);
   // Reports `problem` as a broken invariant, and stops the operation unless it is stopped already.
   void StopForBug(const std::string& problem);
 

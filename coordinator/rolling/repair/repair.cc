@@ -4,7 +4,6 @@
 #include <functional>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
@@ -43,6 +42,16 @@ v1::Answer GetsNoClients(const ClusterView& view, const ServerRef& server, absl:
   }
   const bool is_in_maint = server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
   return is_in_maint ? v1::ANSWER_YES : IsServerDown(view, server);
+}
+
+// Returns true if the lease has one of the ids that `rollout_id`, which may be empty, uses for the server.
+bool IsLeaseOfRollout(const v1::LeaseFact& lease, const std::string& rollout_id, const ClusterView& view,
+                      const ServerRef& server) {
+  if (rollout_id.empty()) return false;
+  for (int index = 0; index < view.description.load_balancers_size(); ++index) {
+    if (lease.id() == LbLeaseId(rollout_id, server.node, index)) return true;
+  }
+  return lease.id() == QuarantineLeaseId(rollout_id, view, server);
 }
 
 }  // namespace
@@ -153,7 +162,7 @@ bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const S
     const std::string& undone = operation.spec.rollout().rolls_back();
     const bool ours = lease.operation_id() == operation.id || lease.operation_id() == undone ||
                       QuarantineOfLease(view, server.host, lease) != nullptr ||
-                      (!undone.empty() && absl::StartsWith(lease.id(), CibLeaseId(undone, "")));
+                      IsLeaseOfRollout(lease, undone, view, server);
     return ours && lease.target() == absl::StrCat(server.backend, "/", server.server);
   });
 }

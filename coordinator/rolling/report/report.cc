@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/fleet/servers.h"
@@ -17,10 +18,8 @@
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/model/traffic_window.h"
-#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/report/application_reports.h"
-#include "coordinator/rolling/rollout/continuation.h"
-#include "coordinator/rolling/rollout/kept_out.h"
+#include "coordinator/rolling/report/remarks.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 #include "coordinator/rolling/traffic/cut_connections.h"
@@ -49,7 +48,7 @@ void AddAddresses(const Operation& operation, const NodeVisit& visit, const Clus
   std::set<std::string> told;
   for (const IssuedAction& action : operation.actions) {
     const v1::EvictNode& rule = action.action.evict_node();
-    if (action.node != visit.node || !IsAddressLease(rule.lease_id(), operation.id, visit.node)) continue;
+    if (action.node != visit.node || action.role != v1::ActionIssued::ROLE_ADDRESS_BAN) continue;
     if (dc == nullptr || !told.insert(rule.clone()).second) continue;
     for (const v1::PrimitiveFact& primitive : dc->report.cib().primitives()) {
       const bool is_moved = primitive.id() == rule.clone() || primitive.group() == rule.clone();
@@ -63,27 +62,16 @@ void AddAddresses(const Operation& operation, const NodeVisit& visit, const Clus
   }
 }
 
+void AddRemark(const v1::Remark& remark, v1::OperationReport* report) {
+  report->add_remarks(remark.text());
+  *report->add_coded_remarks() = remark;
+}
+
 v1::OperationState State(const Operation& operation) {
   if (operation.end.has_value()) return operation.end->state();
   if (operation.stop.has_value()) return v1::OPERATION_STATE_RESTORING;
   const bool rests = !operation.paused_by.empty() && operation.Current() == nullptr;
   return rests ? v1::OPERATION_STATE_PAUSED : v1::OPERATION_STATE_RUNNING;
-}
-
-// Of what was removed from the CIB once more after it had been taken out.
-std::vector<std::string> BroughtBack(const Operation& operation) {
-  std::vector<std::string> remarks;
-  for (const Lease& lease : LeasesOf(operation)) {
-    const bool again = std::any_of(lease.undos.begin(), lease.undos.end(), [&lease](const IssuedAction* undo) {
-      return undo != lease.undos.back() &&
-             (undo->Answered(v1::ActionResult::OUTCOME_DONE) || undo->result.written_back());
-    });
-    if (!lease.in_cib() || !again) continue;
-    remarks.push_back(absl::StrCat(lease.id,
-                                   " reappeared in the CIB and had to be removed a second time: a pcs "
-                                   "command may have written back an older copy of the configuration"));
-  }
-  return remarks;
 }
 
 }  // namespace
@@ -176,174 +164,8 @@ v1::OperationState Outcome(const Operation& operation) {
   const v1::StopRequested::Cause cause = operation.stop->cause();
   // A Prometheus that does not answer closes the first gate like any other obstacle.
   if (cause == v1::StopRequested::CAUSE_ALERTS_UNKNOWN && !operation.Touched()) return v1::OPERATION_STATE_REFUSED;
-  if (IsAbort(cause)) return v1::OPERATION_STATE_ABORTED;
+  if (IsAborted(operation)) return v1::OPERATION_STATE_ABORTED;
   return operation.Touched() ? v1::OPERATION_STATE_FAILED : v1::OPERATION_STATE_REFUSED;
-}
-
-namespace {
-
-// An archive was put in place and Jetty answers, but nothing says from which release.
-bool IsUnproven(const Operation& operation, const ClusterView& view) {
-  if (!operation.policy.changes_release()) return false;
-  const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  return resource != nullptr && resource->health().version().empty() &&
-         !VersionToServe(operation.spec.rollout(), *resource).empty() &&
-         Outcome(operation) == v1::OPERATION_STATE_PASSED;
-}
-
-bool KeepsNoSessions(const Operation& operation, const ClusterView& view) {
-  const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  return resource != nullptr && resource->sessions().store() == v1::SessionsDescription::STORE_NONE;
-}
-
-std::string UnwatchedAlertsRemark(const v1::AlertsUnwatched& unwatched) {
-  return absl::StrCat("alerts were not watched for part of the operation: ", unwatched.problem());
-}
-
-const char* ExplainSessionCounts(const v1::TrafficSummary& traffic) {
-  if (traffic.sessions_lost() + traffic.sessions_regressed() > 0) {
-    return "Without a session store, Jetty keeps sessions in memory, so they are lost when their node leaves, even if "
-           "no request fails";
-  }
-  return "It is unknown whether sessions created before the coordinator's restart survived";
-}
-
-bool DoSessionCountsNeedRemark(const Operation& operation, const v1::TrafficSummary& traffic) {
-  return traffic.sessions_lost() + traffic.sessions_regressed() > 0 || operation.resumes > 0;
-}
-
-// Returns the nodes that finished without the check of their response time, because a restart of the coordinator had
-// lost the measurement from before their change.
-std::vector<std::string> NodesWithLostLatencyBaseline(const Operation& operation, const v1::TrafficSummary& traffic) {
-  std::vector<std::string> nodes;
-  if (operation.resumes == 0 || operation.spec.budget().slower_percent() == 0 || traffic.requests() == 0) return nodes;
-  for (const NodeVisit& visit : operation.visits) {
-    const bool was_changed = visit.ended && visit.report.step() == v1::NODE_STEP_DONE && operation.Touched(visit.node);
-    const bool began_before_restart = visit.Entered(v1::NODE_STEP_BASELINE) < operation.resumed_at;
-    if (was_changed && began_before_restart && visit.report.baseline().requests() == 0) nodes.push_back(visit.node);
-  }
-  return nodes;
-}
-
-}  // namespace
-
-std::vector<std::string> Remarks(const Operation& operation, const ClusterView& view,
-                                 const v1::TrafficSummary& traffic) {
-  if (!operation.policy.affects_clients) return ReleaseRemarks(operation);
-  std::vector<std::string> remarks;
-  if (view.description.traffic().url().empty() && view.description.resources_size() <= 1) {
-    remarks.push_back(
-        "no traffic was sent, because the description has no traffic.url, so the effect on clients is unknown");
-  } else if (TrafficOf(view.description, operation.spec.resource()).traffic.url().empty()) {
-    remarks.push_back(
-        absl::StrCat("no traffic was sent to ", operation.spec.resource(),
-                     ", because the description has no 'traffic' for this resource, so the effect on its clients "
-                     "is unknown"));
-  } else if (operation.Touched() && !KeepsNoSessions(operation, view) &&
-             DoSessionCountsNeedRemark(operation, traffic)) {
-    remarks.push_back(absl::StrCat("sessions: ", traffic.sessions_kept(), " kept, ", traffic.sessions_moved(),
-                                   " moved, ", traffic.sessions_regressed(), " regressed, ", traffic.sessions_lost(),
-                                   " lost. ", ExplainSessionCounts(traffic)));
-  }
-  if (IncludesRepairs(operation) && traffic.failures() > 0) {
-    remarks.push_back(absl::StrCat(traffic.failures(), traffic.failures() == 1 ? " request" : " requests",
-                                   operation.policy.release != Policy::Release::kPrevious
-                                       ? " failed before all nodes were serving again"
-                                       : " failed before all nodes had their previous archive back"));
-  }
-  for (const NodeVisit& visit : operation.visits) {
-    // The node had no clients who could feel anything.
-    const bool was_out = visit.entered.contains(v1::NODE_STEP_MAINT) && !visit.entered.contains(v1::NODE_STEP_DRAIN);
-    if (was_out || visit.health == v1::NODE_HEALTH_SICK || !HadInstance(operation, visit)) continue;
-    std::string not_measured = NotMeasured(visit.node, visit.report.baseline());
-    if (!not_measured.empty()) remarks.push_back(std::move(not_measured));
-  }
-  for (const NodeVisit& visit : operation.visits) {
-    if (!visit.predicted.has_value()) continue;
-    const bool known = visit.predicted->error().empty();
-    if (known && visit.predicted->has_on_return()) continue;
-    remarks.push_back(
-        known
-            ? absl::StrCat("Pacemaker's reaction to the return of ", visit.node,
-                           " was not predicted, because the DC's agent is older than the coordinator; update the agent")
-            : absl::StrCat("Pacemaker's reaction on ", visit.node,
-                           " could not be predicted: ", visit.predicted->error()));
-  }
-  if (operation.resumes > 0) {
-    remarks.push_back(absl::StrCat("the coordinator was restarted during the operation (", operation.resumes,
-                                   operation.resumes == 1 ? " time" : " times",
-                                   "), so the traffic counts omit the requests sent before the restart"));
-  }
-  if (const std::vector<std::string> nodes = NodesWithLostLatencyBaseline(operation, traffic); !nodes.empty()) {
-    remarks.push_back(absl::StrCat("--budget-slower was not checked on ", absl::StrJoin(nodes, ", "),
-                                   ", because the baseline response times were lost when the coordinator restarted; "
-                                   "compare the response times manually"));
-  }
-  if (operation.alerts_unwatched.has_value()) remarks.push_back(UnwatchedAlertsRemark(*operation.alerts_unwatched));
-  if (operation.cut_offs > 0) {
-    remarks.push_back(absl::StrCat("the coordinator lost its connections to all agents during the operation (",
-                                   operation.cut_offs, operation.cut_offs == 1 ? " time" : " times",
-                                   "); check its host's network"));
-  }
-  if (traffic.stood_still_ms() > 0) {
-    remarks.push_back(absl::StrCat("the coordinator was paused for ",
-                                   absl::FormatDuration(absl::Seconds((traffic.stood_still_ms() + 500) / 1000)),
-                                   " (its process was stopped, or its host paused), so no requests were sent, and the "
-                                   "effect on clients is unknown"));
-  }
-  if (std::string unseen = UnseenBalancer(view.description, operation.spec.resource()); !unseen.empty()) {
-    remarks.push_back(std::move(unseen));
-  }
-  if (view.description.load_balancers_size() == 0) {
-    remarks.push_back("the description has no load balancers, so nothing was drained");
-  }
-  for (const auto& [host, record] : view.hosts_out) {
-    if (view.nodes.contains(host)) continue;
-    remarks.push_back(
-        absl::StrCat("load balancer ", host, " is marked as out of service, so its servers were not drained"));
-  }
-  for (const NodeVisit& visit : operation.visits) {
-    if (visit.HasReached(v1::NODE_STEP_DRAIN_UNVERIFIED)) {
-      remarks.push_back(absl::StrCat("the drain of ", visit.node, " was not verified, because its agent did not report ",
-                                     "whether requests still arrived; the agent may be too old, or lack CAP_NET_RAW"));
-    }
-    for (const v1::AddressMove& move : visit.report.addresses()) {
-      remarks.push_back(absl::StrCat(
-          move.resource(), " (", move.address(), "), the address that clients connect to, ",
-          move.has_away() ? "moved off " : "was due to move off ", visit.node, " before the node was drained",
-          move.has_away() ? absl::StrCat("; the move took ", absl::FormatDuration(absl::Trunc(FromProto(move.away()),
-                                                                                              absl::Milliseconds(100))))
-                          : ""));
-    }
-  }
-  for (const NodeVisit& visit : operation.visits) {
-    if (visit.instance_went_to.empty()) continue;
-    remarks.push_back(absl::StrCat("the instance that moved off ", visit.node, " stayed on ", visit.instance_went_to));
-  }
-  for (const NodeVisit& visit : operation.visits) {
-    if (!visit.report.restarted_by_systemd()) continue;
-    remarks.push_back(absl::StrCat("on ", visit.node,
-                                   ", systemd restarted the instance before Pacemaker noticed, because the unit sets "
-                                   "Restart=. This drill therefore does not show how the cluster recovers the "
-                                   "instance"));
-  }
-  for (std::string& remark : BroughtBack(operation)) remarks.push_back(std::move(remark));
-  for (std::string& remark : SmokeTestRemarks(operation, view.description)) remarks.push_back(std::move(remark));
-  for (std::string& remark : ReleaseRemarks(operation)) remarks.push_back(std::move(remark));
-  for (std::string& remark : KeptOutRemarks(operation, view.description)) remarks.push_back(std::move(remark));
-  if (IsUnproven(operation, view)) {
-    remarks.push_back("the running release was not verified over HTTP, because the description has no health.version");
-  }
-  const bool omits_rollback = Outcome(operation) == v1::OPERATION_STATE_FAILED && operation.policy.changes_release() &&
-                              operation.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK &&
-                              (HasRepairFailed(operation) || StoppedAfterRepairs(operation));
-  if (omits_rollback) {
-    remarks.emplace_back(
-        "the changed nodes are not rolled back, because they were not serving with the previous release either");
-  } else if (std::string pause = PauseRemark(operation, Outcome(operation)); !pause.empty()) {
-    remarks.push_back(std::move(pause));
-  }
-  return remarks;
 }
 
 v1::OperationReport Report(const Operation& operation, const ClusterView& view, const TrafficView& traffic) {
@@ -363,7 +185,10 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
   }
   report.set_current_node(absl::StrJoin(operation.NodesUnderWay(), ", "));
   if (!operation.paused_by.empty()) report.set_reason(absl::StrCat("paused by ", operation.paused_by));
-  if (operation.stop.has_value()) report.set_reason(operation.stop->reason());
+  if (operation.stop.has_value()) {
+    report.set_reason(operation.stop->reason());
+    report.set_code(operation.stop->code());
+  }
   report.mutable_unit_failures()->Add(operation.unit_failures.begin(), operation.unit_failures.end());
   report.set_keeps_no_sessions(KeepsNoSessions(operation, view));
   if (operation.audit.has_value()) *report.mutable_audit() = operation.audit->findings();
@@ -371,7 +196,13 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
     *report.mutable_ended_at() = ToProto(operation.ended_at);
     report.set_reason(operation.end->reason());
     *report.mutable_traffic() = operation.end->traffic();
-    *report.mutable_remarks() = operation.end->remarks();
+    report.set_code(operation.end->code());
+    for (int i = 0; i < operation.end->remarks_size(); ++i) {
+      const bool has_code = i < operation.end->remark_codes_size();
+      AddRemark(MakeRemark(has_code ? operation.end->remark_codes(i) : v1::REMARK_CODE_UNSPECIFIED,
+                           operation.end->remarks(i)),
+                &report);
+    }
     *report.mutable_kept_out() = operation.end->kept_out();
     *report.mutable_applications() = operation.end->applications();
     if (operation.end->has_clients()) *report.mutable_clients() = operation.end->clients();
@@ -380,7 +211,7 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
     if (operation.policy.runs_task) ReportTasksNow(view, &report);
     return report;
   }
-  if (operation.alerts_unwatched.has_value()) report.add_remarks(UnwatchedAlertsRemark(*operation.alerts_unwatched));
+  if (operation.alerts_unwatched.has_value()) AddRemark(UnwatchedAlertsRemark(*operation.alerts_unwatched), &report);
   const auto all = traffic.windows.find("");
   if (all != traffic.windows.end()) *report.mutable_traffic() = all->second;
   const auto clients = traffic.clients.find("");

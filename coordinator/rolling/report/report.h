@@ -22,10 +22,6 @@ v1::NodeReport BuildNodeReport(const Operation& operation, const NodeVisit& visi
 // How an operation that is over came out.
 v1::OperationState Outcome(const Operation& operation);
 
-// What the numbers do not say: sessions in memory, a restarted coordinator, traffic that was not measured.
-std::vector<std::string> Remarks(const Operation& operation, const ClusterView& view,
-                                 const v1::TrafficSummary& traffic);
-
 // Sets a field of the report to the time from `from` to `to`; leaves it unset while either has not been seen.
 template <typename AnyReport>
 void SetSpan(absl::Time from, absl::Time to, google::protobuf::Duration* (AnyReport::*field)(), AnyReport* report) {

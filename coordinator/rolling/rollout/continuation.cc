@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/result_codes.h"
 #include "coordinator/rolling/model/release_content.h"
 
 namespace jettyfleet {
@@ -25,16 +25,14 @@ std::vector<std::string> NodesLeft(const Operation& rollout) {
       return visit.node == node && visit.report.step() == v1::NODE_STEP_DONE;
     });
     // A node that was withdrawn after its update gets clients only by passing through the procedure again.
-    const bool was_withdrawn = std::any_of(
-        rollout.actions.begin(), rollout.actions.end(),
-        [&](const IssuedAction& action) { return action.purpose.starts_with(PurposeOn(rollout, node, "keep-")); });
+    const bool was_withdrawn = rollout.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, node);
     if (!done || was_withdrawn) left.push_back(node);
   }
   return left;
 }
 
 // Of a rollout that failed and does not pause. Empty where no node has another archive than before.
-std::string RollbackRemark(const Operation& rollout) {
+std::optional<v1::Remark> RollbackRemark(const Operation& rollout) {
   const v1::RolloutSpec& spec = rollout.spec.rollout();
   const bool has_replaced =
       std::any_of(rollout.actions.begin(), rollout.actions.end(), [&](const IssuedAction& staged) {
@@ -42,34 +40,31 @@ std::string RollbackRemark(const Operation& rollout) {
         return staged.action.has_stage_archive() && !before.empty() && before != spec.sha256() &&
                IsInPlace(rollout, staged.host);
       });
-  if (!has_replaced || rollout.policy.release != Policy::Release::kNew) return "";
+  if (!has_replaced || rollout.policy.release != Policy::Release::kNew) return std::nullopt;
   if (spec.on_failure() != v1::ON_FAILURE_ROLLBACK) {
-    if (spec.cannot_go_back()) return "";
-    return absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
-                        "' restores the previous archive on the changed nodes");
+    if (spec.cannot_go_back()) return std::nullopt;
+    return MakeRemark(v1::REMARK_CODE_ROLLBACK_POSSIBLE,
+                      absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
+                                   "' restores the previous archive on the changed nodes"));
   }
   const std::string back = FollowingRollbackId(rollout.id);
-  return absl::StrCat("rollout ", back, " now restores the previous archive; follow it with 'jettyfleet rollout watch ",
-                      back, "'");
+  return MakeRemark(
+      v1::REMARK_CODE_ROLLBACK_FOLLOWS,
+      absl::StrCat("rollout ", back, " now restores the previous archive; follow it with 'jettyfleet rollout watch ",
+                   back, "'"));
 }
 
-// The number of a part or a try, and where its suffix begins; 1 and the whole id for a rollout that goes on with none.
-struct IdSuffix {
-  int number = 1;
-  std::string::size_type suffix = std::string::npos;
-};
-
-IdSuffix PartOf(const std::string& id, const std::string& word) {
-  const std::string::size_type at = id.rfind(word);
-  if (at == std::string::npos) return {};
-  int number = 0;
-  if (!absl::SimpleAtoi(id.substr(at + word.size()), &number) || number < 2) return {};
-  return {number, at};
+// Returns `id` as a predecessor. `own` is the predecessor of that operation itself, and is empty for the first.
+v1::Predecessor AsPredecessor(const std::string& id, const v1::Predecessor& own) {
+  v1::Predecessor predecessor;
+  predecessor.set_id(id);
+  predecessor.set_first_id(own.id().empty() ? id : own.first_id());
+  predecessor.set_position(own.position() + 1);
+  return predecessor;
 }
 
-std::string NextId(const std::string& id, const std::string& word) {
-  const IdSuffix part = PartOf(id, word);
-  return absl::StrCat(id.substr(0, part.suffix), word, part.number + 1);
+std::string IdAfter(const v1::Predecessor& predecessor, absl::string_view suffix) {
+  return absl::StrCat(predecessor.first_id(), suffix, predecessor.position() + 1);
 }
 
 }  // namespace
@@ -77,7 +72,9 @@ std::string NextId(const std::string& id, const std::string& word) {
 absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   // A continuation that was refused has changed nothing, so it can be tried again.
   const bool was_refused = rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_REFUSED;
-  if (was_refused && !EarlierPartId(rollout.id).empty()) return rollout.spec;
+  v1::DrillSpec spec = rollout.spec;
+  *spec.mutable_rollout()->mutable_continues() = AsPredecessor(rollout.id, rollout.spec.rollout().continues());
+  if (was_refused && rollout.spec.rollout().has_continues()) return spec;
   if (!rollout.end.has_value() || !Pauses(rollout, rollout.end->state())) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id,
@@ -89,7 +86,6 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
     return absl::FailedPreconditionError(
         absl::StrCat("rollout ", rollout.id, " has processed every node, so there is nothing to resume"));
   }
-  v1::DrillSpec spec = rollout.spec;
   spec.mutable_nodes()->Assign(left.begin(), left.end());
   v1::RolloutSpec* const next = spec.mutable_rollout();
   const uint32_t done = static_cast<uint32_t>(rollout.nodes.size() - left.size());
@@ -102,21 +98,20 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   return spec;
 }
 
-std::string NextPartId(const std::string& rollout_id) { return NextId(rollout_id, kPart); }
-std::string NextTryId(const std::string& rollback_id) { return NextId(rollback_id, kTry); }
-int TryOf(const std::string& rollback_id) { return PartOf(rollback_id, kTry).number; }
+std::string NextPartId(const std::string& rollout_id, const v1::DrillSpec& spec) {
+  return IdAfter(AsPredecessor(rollout_id, spec.rollout().continues()), kPart);
+}
 
-std::string EarlierPartId(const std::string& rollout_id) {
-  const IdSuffix part = PartOf(rollout_id, kPart);
-  if (part.number == 1) return "";
-  const std::string first = rollout_id.substr(0, part.suffix);
-  return part.number == 2 ? first : absl::StrCat(first, kPart, part.number - 1);
+std::string NextTryId(const Operation& rollback) { return IdAfter(AsRetried(rollback), kTry); }
+
+v1::Predecessor AsRetried(const Operation& rollback) {
+  return AsPredecessor(rollback.id, rollback.spec.rollout().retries());
 }
 
 std::string FollowingRollbackId(const std::string& rollout_id) { return absl::StrCat(rollout_id, "-back"); }
 
-std::string PauseRemark(const Operation& rollout, v1::OperationState outcome) {
-  if (!Pauses(rollout, outcome)) return outcome == v1::OPERATION_STATE_FAILED ? RollbackRemark(rollout) : "";
+std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationState outcome) {
+  if (!Pauses(rollout, outcome)) return outcome == v1::OPERATION_STATE_FAILED ? RollbackRemark(rollout) : std::nullopt;
   const std::vector<std::string> left = NodesLeft(rollout);
   std::vector<std::string> ways;
   if (!left.empty()) {
@@ -130,7 +125,9 @@ std::string PauseRemark(const Operation& rollout, v1::OperationState outcome) {
     ways.push_back(absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
                                 "' restores the previous archive on the changed nodes"));
   }
-  return ways.empty() ? "" : absl::StrCat("the rollout is paused: ", absl::StrJoin(ways, "; "));
+  if (ways.empty()) return std::nullopt;
+  return MakeRemark(v1::REMARK_CODE_PAUSED_AFTER_FAILURE,
+                    absl::StrCat("the rollout is paused: ", absl::StrJoin(ways, "; ")));
 }
 
 }  // namespace jettyfleet

@@ -3,6 +3,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_ROLLOUT_CONTINUATION_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_ROLLOUT_CONTINUATION_H_
 
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -15,19 +16,18 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout);
 
 // The id of the rollout that goes on with `rollout_id`: "ID-part2", then "ID-part3"; the same whoever asks, so that it
 // is begun once.
-std::string NextPartId(const std::string& rollout_id);
-
-// The reverse; empty: `rollout_id` goes on with none.
-std::string EarlierPartId(const std::string& rollout_id);
+std::string NextPartId(const std::string& rollout_id, const v1::DrillSpec& spec);
 
 // The id of the rollback that follows a failed rollout; the same whoever asks, so that it is begun once.
 std::string FollowingRollbackId(const std::string& rollout_id);
 // Its tries are "ID", which is try 1, "ID-try2", and so on.
-std::string NextTryId(const std::string& rollback_id);
-int TryOf(const std::string& rollback_id);
+std::string NextTryId(const Operation& rollback);
+
+// Returns the value of `retries` for the rollback's next try.
+v1::Predecessor AsRetried(const Operation& rollback);
 
 // For a rollout that ends now and has failed: what comes next, in one line. Empty where nothing does.
-std::string PauseRemark(const Operation& rollout, v1::OperationState outcome);
+std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationState outcome);
 
 }  // namespace jettyfleet
 

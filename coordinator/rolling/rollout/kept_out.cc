@@ -1,7 +1,6 @@
 #include "coordinator/rolling/rollout/kept_out.h"
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -31,9 +30,7 @@ bool IsReleaseSuspect(const Operation& operation) {
 }
 
 bool IsKeptOut(const Operation& operation, const std::string& node) {
-  const std::string prefix = KeepPurpose(operation, node, "");
-  const auto keeps_out = [&prefix](const IssuedAction& action) { return absl::StartsWith(action.purpose, prefix); };
-  if (absl::c_any_of(operation.actions, keeps_out)) return true;
+  if (operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, node)) return true;
   // The lease was neither renewed nor ended if the agent of its load balancer was not connected.
   const NodeVisit* const run = FindBy(operation.visits, &NodeVisit::node, node);
   if (run == nullptr || !run->ended || !operation.is_stopped()) return false;
@@ -86,6 +83,12 @@ v1::QuarantinedNode QuarantineAfter(const Operation& operation, const v1::Cluste
     quarantine.set_cause(IsReleaseSuspect(operation) ? v1::QUARANTINE_CAUSE_FAILED_RELEASE
                                                      : v1::QUARANTINE_CAUSE_FAILED_TEST);
     quarantine.set_problem(absl::StrCat("it has the release of a failed rollout: ", operation.stop->reason()));
+  } else if (HasFailedCheckBeforeUndrain(operation, node)) {
+    // If another application has failed its smoke test, nothing is known against this one.
+    const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, node);
+    if (verdict != nullptr && !verdict->passed()) return quarantine;
+    quarantine.set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);
+    quarantine.set_problem(operation.stop->reason());
   }
   return quarantine;
 }

@@ -4,12 +4,11 @@
 #include <cstddef>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/archive/release_kind.h"
 #include "common/proto_time.h"
-#include "coordinator/hold/leases.h"
+#include "common/result_codes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -56,12 +55,9 @@ std::vector<v1::PartRelease> PartsCaughtUpWith(const v1::RolloutSpec& rollout, c
   return parts;
 }
 
-// A rollout continues the lease of a node in quarantine, which has the id of an earlier operation.
+// A deployment takes over a server's lease only from a quarantine.
 bool WasInQuarantine(const Operation& rollout, const std::string& node) {
-  return absl::c_any_of(rollout.actions, [&](const IssuedAction& issued) {
-    const std::string& lease = issued.action.set_lb_server().lease_id();
-    return issued.node == node && !lease.empty() && !absl::StartsWith(lease, CibLeaseId(rollout.id, node));
-  });
+  return rollout.HasSent(v1::ActionIssued::ROLE_TAKE_OVER, node);
 }
 
 // Returns what another node had of that part of the release, if that differs from `own`.
@@ -120,6 +116,7 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   back->clear_pause_after_canaries();
   back->clear_back_to();
   back->clear_suspect_nodes();
+  back->clear_continues();
   std::vector<v1::RolloutPart> parts = PartsOf(*back);
   for (v1::RolloutPart& part : parts) {
     part.clear_version();
@@ -142,8 +139,15 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   return spec;
 }
 
+v1::DrillSpec AutomaticRollbackOf(const Operation& rollout) {
+  v1::DrillSpec spec = *RollbackOf(rollout);
+  spec.mutable_rollout()->set_is_automatic(true);
+  return spec;
+}
+
 absl::Status CannotGoBackError(const std::string& release) {
-  return absl::FailedPreconditionError(
+  return RefusalError(
+      v1::RESULT_CODE_CANNOT_GO_BACK,
       absl::StrCat(release,
                    " was pushed with --cannot-go-back, so the earlier release may not work with the database any "
                    "more; roll out a corrected version, or restore the database and add --force"));

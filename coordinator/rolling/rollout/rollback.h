@@ -14,13 +14,13 @@
 
 namespace jettyfleet {
 
-// The details of the status with which a rollback is refused that has nothing to do. Other refusals are of now only.
-inline constexpr char kNothingToGoBackTo[] = "nothing to go back to";
-
 // Of every node that `rollout` changed, or may have changed, newest first; who and why are left to the caller.
 // `earlier` are the parts that it went on with (continuation.h), newest first: what they changed is taken back with it.
 // FailedPrecondition, in one line: it is no rollout of an archive, has not ended, or there is nothing to go back to.
 absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::vector<Operation>& earlier = {});
+
+// Returns the rollback that follows a failed rollout by itself. WantsRollback must be true for it.
+v1::DrillSpec AutomaticRollbackOf(const Operation& rollout);
 
 // Returns the refusal of a rollback that would remove `release`, which is marked with --cannot-go-back.
 absl::Status CannotGoBackError(const std::string& release);

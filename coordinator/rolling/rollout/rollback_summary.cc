@@ -1,26 +1,32 @@
 #include "coordinator/rolling/rollout/rollback_summary.h"
 
 #include <algorithm>
-#include <string>
-
-#include "absl/strings/match.h"
 
 namespace jettyfleet {
+namespace {
+
+bool IsOutdatedByEndedRollback(v1::RemarkCode code, v1::OperationState rollback) {
+  if (code == v1::REMARK_CODE_ROLLBACK_FOLLOWS) return true;
+  return rollback == v1::OPERATION_STATE_PASSED &&
+         (code == v1::REMARK_CODE_ROLLBACK_POSSIBLE || code == v1::REMARK_CODE_PAUSED_AFTER_FAILURE);
+}
+
+}  // namespace
 
 void AddRollbackSummary(const v1::OperationReport& rollback, v1::OperationReport* rollout) {
   v1::RollbackSummary* const summary = rollout->mutable_rollback();
   summary->set_id(rollback.id());
   summary->set_state(rollback.state());
   summary->set_reason(rollback.reason());
+  summary->set_code(rollback.code());
   if (!rollback.has_ended_at()) return;
-  // The journal has the remarks only as text, as PauseRemark wrote them.
-  const bool has_passed = rollback.state() == v1::OPERATION_STATE_PASSED;
-  const auto is_outdated = [has_passed](const std::string& remark) {
-    return absl::StrContains(remark,
-                             has_passed ? "restores the previous archive" : "now restores the previous archive");
+  const auto is_outdated = [&rollback](const v1::Remark& remark) {
+    return IsOutdatedByEndedRollback(remark.code(), rollback.state());
   };
-  auto& remarks = *rollout->mutable_remarks();
+  auto& remarks = *rollout->mutable_coded_remarks();
   remarks.erase(std::remove_if(remarks.begin(), remarks.end(), is_outdated), remarks.end());
+  rollout->clear_remarks();
+  for (const v1::Remark& remark : remarks) rollout->add_remarks(remark.text());
 }
 
 }  // namespace jettyfleet

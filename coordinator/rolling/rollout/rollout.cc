@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "common/archive/release_kind.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/act_book.h"
@@ -146,15 +147,27 @@ bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, co
   return operation.policy.changes_release() && dc != nullptr && IsAway(dc->report.cluster(), node);
 }
 
-bool IsAbort(v1::StopRequested::Cause cause) {
-  return cause == v1::StopRequested::CAUSE_OPERATOR || cause == v1::StopRequested::CAUSE_CONNECTIONS ||
-         cause == v1::StopRequested::CAUSE_WINDOW || cause == v1::StopRequested::CAUSE_ALERTS_UNKNOWN;
+bool IsAborted(const Operation& operation) {
+  if (!operation.stop.has_value()) return false;
+  switch (operation.stop->code()) {
+    case v1::RESULT_CODE_ABORTED_BY_OPERATOR:
+    case v1::RESULT_CODE_TOO_MANY_CONNECTIONS:
+    case v1::RESULT_CODE_WINDOW_CLOSED:
+    case v1::RESULT_CODE_ALERTS_UNKNOWN:
+      return true;
+    case v1::RESULT_CODE_ROUTING_FAULT:
+      // A rollback would meet the same fault on every node. Without a changed node there is nothing to roll back.
+      return absl::c_any_of(operation.visits,
+                            [&operation](const NodeRun& run) { return MayHaveChanged(operation, run.node); });
+    default:
+      return false;
+  }
 }
 
 bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();
   if (!operation.policy.changes_release() || rollout.on_failure() != v1::ON_FAILURE_ROLLBACK) return false;
-  const bool fails = operation.stop.has_value() && !IsAbort(operation.stop->cause());
+  const bool fails = operation.stop.has_value() && !IsAborted(operation);
   return fails && !HasRepairFailed(operation) && MayHaveChanged(operation, visit.node) &&
          HasChanged(PartReleasesOn(operation, visit.node));
 }
@@ -199,10 +212,11 @@ bool HasChanged(const std::vector<v1::PartRelease>& parts) {
   return absl::c_any_of(parts, [](const v1::PartRelease& part) { return !part.before_sha256().empty(); });
 }
 
-std::vector<std::string> ReleaseRemarks(const Operation& operation) {
+std::vector<v1::Remark> ReleaseRemarks(const Operation& operation) {
   if (!operation.policy.changes_release()) return {};
   if (KeepsItsFiles(operation)) {
-    return {absl::StrCat(operation.nodes.front(), " keeps its files, which jettyfleet did not deploy")};
+    return {MakeRemark(v1::REMARK_CODE_RELEASE_UNCHANGED,
+                       absl::StrCat(operation.nodes.front(), " keeps its files, which jettyfleet did not deploy"))};
   }
   std::vector<std::string> changed;
   std::vector<std::string> others;
@@ -215,23 +229,30 @@ std::vector<std::string> ReleaseRemarks(const Operation& operation) {
   const std::string what = operation.policy.release != Policy::Release::kPrevious
                                ? ReleaseWords(rollout)
                                : absl::StrCat("the archive from before ", rollout.rolls_back());
-  std::vector<std::string> remarks;
+  std::vector<v1::Remark> remarks;
   if (!changed.empty()) {
-    remarks.push_back(absl::StrCat(what, " is in place on ", absl::StrJoin(changed, ", ")));
+    remarks.push_back(MakeRemark(v1::REMARK_CODE_RELEASE_IN_PLACE,
+                                 absl::StrCat(what, " is in place on ", absl::StrJoin(changed, ", "))));
   }
-  if (!others.empty()) remarks.push_back(absl::StrCat("unchanged: ", absl::StrJoin(others, ", ")));
+  if (!others.empty())
+    remarks.push_back(
+        MakeRemark(v1::REMARK_CODE_RELEASE_UNCHANGED, absl::StrCat("unchanged: ", absl::StrJoin(others, ", "))));
   if (!unknown.empty()) {
-    remarks.push_back(absl::StrCat("it is unknown which archive is in place on ", absl::StrJoin(unknown, ", "),
-                                   "; 'jettyfleet check' shows the digests"));
+    remarks.push_back(MakeRemark(v1::REMARK_CODE_RELEASE_UNKNOWN,
+                                 absl::StrCat("it is unknown which archive is in place on ",
+                                              absl::StrJoin(unknown, ", "), "; 'jettyfleet check' shows the digests")));
   }
   if (!operation.absent_nodes.empty() && operation.policy.release != Policy::Release::kOfServingNodes &&
       !operation.visits.empty()) {
     remarks.push_back(
-        absl::StrCat("nodes that run no instance and cannot start one until they are brought up to date: ",
-                     absl::StrJoin(operation.absent_nodes, ", ")));
+        MakeRemark(v1::REMARK_CODE_NODES_HELD_BACK,
+                   absl::StrCat("nodes that run no instance and cannot start one until they are brought up to date: ",
+                                absl::StrJoin(operation.absent_nodes, ", "))));
   }
-  for (std::string& remark : NodeFileRemarks(operation)) remarks.push_back(std::move(remark));
-  if (std::string seal = SealRemark(operation); !seal.empty()) remarks.push_back(std::move(seal));
+  for (std::string& remark : NodeFileRemarks(operation))
+    remarks.push_back(MakeRemark(v1::REMARK_CODE_NODE_FILES, std::move(remark)));
+  if (std::string seal = SealRemark(operation); !seal.empty())
+    remarks.push_back(MakeRemark(v1::REMARK_CODE_OLD_RELEASES_STILL_ALLOWED, std::move(seal)));
   return remarks;
 }
 

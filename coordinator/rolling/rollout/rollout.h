@@ -57,8 +57,9 @@ std::string VersionOf(const ClusterView& view, const std::string& resource, cons
 // it from serving until it has caught up.
 bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, const std::string& node);
 
-// Returns true for the causes of a stop that say nothing against the release, and therefore start no rollback.
-bool IsAbort(v1::StopRequested::Cause cause);
+// Returns true if the operation has stopped for a reason that says nothing against the release, so that no rollback
+// follows.
+bool IsAborted(const Operation& operation);
 
 // The rollout fails, a rollback follows by itself, and what was rolled out may be in place on the node.
 bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit);
@@ -75,7 +76,7 @@ bool HasChanged(const std::vector<v1::PartRelease>& parts);
 v1::NodeRelease ReleaseOf(const Operation& operation, const std::string& node, const std::string& version);
 
 // Which nodes have which archive now; none for other operations.
-std::vector<std::string> ReleaseRemarks(const Operation& operation);
+std::vector<v1::Remark> ReleaseRemarks(const Operation& operation);
 
 }  // namespace jettyfleet
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -62,10 +61,11 @@ std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterVie
 }
 
 std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
-  const std::string& taken_back = rollback.spec.rollout().rolls_back();
-  if (!rollback.end.has_value() || taken_back.empty() || TryOf(rollback.id) >= kMostTries) return std::nullopt;
+  if (!rollback.end.has_value() || rollback.policy.release != Policy::Release::kPrevious ||
+      AsRetried(rollback).position() >= kMostTries)
+    return std::nullopt;
   const v1::OperationState state = rollback.end->state();
-  const bool by_itself = absl::StartsWith(rollback.id, FollowingRollbackId(taken_back));
+  const bool by_itself = rollback.spec.rollout().is_automatic();
   const bool goes_on = state == v1::OPERATION_STATE_FAILED || (state == v1::OPERATION_STATE_REFUSED && by_itself);
   // Another try would give further nodes a release that has just failed its tests again.
   const v1::StopRequested::Cause cause = rollback.stop.value_or(v1::StopRequested()).cause();
@@ -81,6 +81,7 @@ std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   }
   if (not_visited.empty() && not_changed.empty()) return std::nullopt;
   v1::DrillSpec spec = rollback.spec;
+  *spec.mutable_rollout()->mutable_retries() = AsRetried(rollback);
   spec.mutable_nodes()->Assign(not_visited.begin(), not_visited.end());
   spec.mutable_nodes()->Add(not_changed.begin(), not_changed.end());
   spec.mutable_rollout()->mutable_last_nodes()->Add(not_changed.begin(), not_changed.end());

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
@@ -130,6 +131,11 @@ bool IsClearedBySmokeTest(const Operation& operation, const v1::ClusterDescripti
   return SmokeStateOf(operation, description, node, resource) == SmokeState::kCleared;
 }
 
+bool HasFailedCheckBeforeUndrain(const Operation& operation, const std::string& node) {
+  return operation.stop.has_value() && operation.stop->code() == v1::RESULT_CODE_SMOKE_TEST_FAILED &&
+         operation.stop->node() == node;
+}
+
 const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std::string& node) {
   std::map<std::string, const v1::SmokeTestResult*> latest;
   for (const IssuedAction& action : operation.actions) {
@@ -152,15 +158,17 @@ absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& 
   return total;
 }
 
-std::vector<std::string> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description) {
+std::vector<v1::Remark> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description) {
   const std::string& resource = operation.spec.resource();
   const std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, operation.policy.changes_release());
   if (!operation.policy.tests_nodes() || !plan.has_value() || !operation.Touched()) return {};
   if (operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes) {
-    return {"this rollback tests the nodes, because it restores a release that has failed before"};
+    return {MakeRemark(v1::REMARK_CODE_ROLLBACK_IS_TESTED,
+                       "this rollback tests the nodes, because it restores a release that has failed before")};
   }
   if (operation.spec.rollout().smoke_test() == v1::SMOKE_TEST_MODE_OFF) {
-    return {"nodes returned to service without a smoke test, because of --smoke-test off"};
+    return {MakeRemark(v1::REMARK_CODE_SMOKE_TEST_SKIPPED,
+                       "nodes returned to service without a smoke test, because of --smoke-test off")};
   }
   if (!TestsEveryNode(operation) || !plan->is_implicit) return {};
   std::map<std::string, std::vector<std::string>> nodes_by_reason;
@@ -169,10 +177,11 @@ std::vector<std::string> SmokeTestRemarks(const Operation& operation, const v1::
     const std::string why = WhyImplicitTestIsUnusable(operation, run.node, resource);
     if (!why.empty()) nodes_by_reason[why].push_back(run.node);
   }
-  std::vector<std::string> remarks;
+  std::vector<v1::Remark> remarks;
   remarks.reserve(nodes_by_reason.size());
   for (const auto& [why, nodes] : nodes_by_reason) {
-    remarks.push_back(absl::StrCat("no smoke test on ", absl::StrJoin(nodes, ", "), ": ", why));
+    remarks.push_back(MakeRemark(v1::REMARK_CODE_SMOKE_TEST_SKIPPED,
+                                 absl::StrCat("no smoke test on ", absl::StrJoin(nodes, ", "), ": ", why)));
   }
   return remarks;
 }

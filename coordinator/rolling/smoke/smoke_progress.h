@@ -39,6 +39,9 @@ SmokeState SmokeStateOf(const Operation& operation, const v1::ClusterDescription
 bool IsClearedBySmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                           const std::string& node, const std::string& resource);
 
+// Returns true if a step has stopped the operation because the node failed its test. That need not be the smoke step.
+bool HasFailedCheckBeforeUndrain(const Operation& operation, const std::string& node);
+
 // Returns the verdict for the node's report: a failed test of any application, or else that of the operation's own.
 // Returns null if there is none.
 const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std::string& node);
@@ -47,7 +50,7 @@ const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std:
 absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& node);
 
 // Returns the report's remarks on nodes that got clients without a smoke test.
-std::vector<std::string> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description);
+std::vector<v1::Remark> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description);
 
 }  // namespace jettyfleet
 

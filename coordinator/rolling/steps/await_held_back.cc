@@ -37,7 +37,7 @@ StepResult AwaitInstanceBlockedByReleaseRule(const NodeRun& run, StepContext* co
     return StepResult::Waiting("the node's instance to be stopped and blocked by a location rule");
   }
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_GATE,
+      v1::RESULT_CODE_NODE_UNAVAILABLE,
       absl::StrCat("node ", run.node,
                    " must be a cluster member, with its instance stopped and blocked by location rule ",
                    MarkOf(context->view.description, spec.resource(), spec.rollout().target())));

@@ -25,7 +25,7 @@ StepResult RecordNodeLostOrRecovered(const NodeRun& run, bool is_member, bool is
   }
   const IssuedAction* const fault = context->op.LastAttempt(ActPurpose(context->op, run));
   if (is_unaffected && !run.HasReached(v1::NODE_STEP_NOTICED) && fault != nullptr && fault->unanswered) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_ACTION_FAILED,
+    return StepResult::Failed(v1::RESULT_CODE_ACTION_FAILED,
                               absl::StrCat("it is unknown whether the fault took effect: an agent did not answer, and ",
                                            run.node, " is unchanged"));
   }

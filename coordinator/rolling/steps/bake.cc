@@ -52,7 +52,7 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   for (const NodeRun* const run : runs) {
     const TrafficView& traffic = context->input.traffic;
     const std::optional<std::string> slower = SlowerThanBefore(operation, traffic, *run, is_time_over && has_warmed_up);
-    if (slower.has_value()) return StepResult::Failed(v1::StopRequested::CAUSE_BUDGET, *slower);
+    if (slower.has_value()) return StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *slower);
     may_be_warming_up = may_be_warming_up || SlowerThanBefore(operation, traffic, *run, is_time_over).has_value();
   }
   const std::string& awaited = context->input.traffic.real_traffic_awaits;
@@ -69,7 +69,7 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
   for (const NodeRun* const run : runs) {
     if (!HasStoppedAnswering(*run, *context)) continue;
-    return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER,
+    return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
                               absl::StrCat("node ", run->node, " stopped responding as expected during the bake time"));
   }
   return StepResult::Waiting(is_time_over && !awaited.empty() ? absl::string_view(awaited) : "the bake time to pass");

@@ -46,7 +46,7 @@ StepResult CheckPredictedHarm(const NodeRun& run, const StepContext& context) {
   if (!run.predicted.has_value()) return StepResult::Done();
   const std::string harm = PredictedHarm(context.op.spec, context.op.policy, context.view, *run.predicted,
                                          /*has_begun=*/context.op.Touched());
-  return harm.empty() ? StepResult::Done() : GateClosedFailure(run, harm);
+  return harm.empty() ? StepResult::Done() : GateClosedFailure(run, v1::RESULT_CODE_HARM_PREDICTED, harm);
 }
 
 // Returns when the measurement of the traffic before the node leaves is over. A coordinator's restart loses the counts,
@@ -91,7 +91,7 @@ StepResult AwaitFirstProbeResponse(const NodeRun& run, absl::Time deadline, Step
   context->WakeAt(deadline);
   if (measured != nullptr && measured->requests() > 0) return StepResult::Done();
   if (context->now < deadline) return StepResult::Waiting("the first response to the test traffic");
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, WhyNoAnswer(own.traffic.url(), measured));
+  return StepResult::Failed(v1::RESULT_CODE_NO_TEST_RESPONSE, WhyNoAnswer(own.traffic.url(), measured));
 }
 
 StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepContext* context) {
@@ -102,7 +102,7 @@ StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepCont
   if (baseline.ok()) return context->RecordBaseline(run.node, *baseline);
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("agents to report the initial state for the audit");
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+  return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,
                             absl::StrCat("the pre-drill state needed to audit ", run.node,
                                          " could not be recorded: ", baseline.status().message()));
 }
@@ -112,7 +112,7 @@ StepResult AwaitDcForPrediction(const NodeRun& run, absl::Time deadline, StepCon
   if (context->dc != nullptr) return StepResult::Done();
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("a DC with quorum");
-  return GateClosedFailure(run, "there is currently no DC with quorum");
+  return GateClosedFailure(run, v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
 }
 
 }  // namespace

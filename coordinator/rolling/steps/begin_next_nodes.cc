@@ -34,7 +34,7 @@ StepResult AwaitFreshDcReport(StepContext* context) {
   // The deadline does not apply before the first node, because staging a release may have used it up, and no node is
   // out of service yet.
   if (context->now < deadline || operation.visits.empty()) return StepResult::Waiting("a DC with quorum");
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, "there is currently no DC with quorum");
+  return StepResult::Failed(v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
 }
 
 StepResult CheckMaintenanceWindow(const std::set<std::string>& remaining, const StepContext& context) {
@@ -42,7 +42,7 @@ StepResult CheckMaintenanceWindow(const std::set<std::string>& remaining, const 
   if (!spec.has_closes_at() || context.now + LongestVisit(spec) <= FromProto(spec.closes_at()))
     return StepResult::Done();
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_WINDOW,
+      v1::RESULT_CODE_WINDOW_CLOSED,
       absl::StrCat("drilling another node could take ", absl::FormatDuration(LongestVisit(spec)),
                    ", but the schedule's window closes before then; not drilled: ", absl::StrJoin(remaining, ", ")));
 }

@@ -22,7 +22,7 @@ StepResult FailIfNodesWereSkipped(StepContext* context) {
     skipped.push_back(absl::StrCat(run.node, " (", run.report.problem(), ")"));
   }
   if (skipped.empty()) return StepResult::Done();
-  return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER,
+  return StepResult::Failed(v1::RESULT_CODE_NODES_SKIPPED,
                             absl::StrCat(operation.policy.changes_release() ? "the archive was not deployed to: "
                                                                             : "nodes that were not restarted: ",
                                          absl::StrJoin(skipped, ", "), "; all other nodes were processed"));

@@ -22,7 +22,7 @@ StepResult SkipNodeIfTaskHasNothingToDo(const NodeRun& run, StepContext* context
   const IssuedAction* answer = nullptr;
   RETURN_UNLESS_DONE(FetchTaskPlan(run.node, context->op.Since(run, v1::NODE_STEP_GATE), context, &answer));
   if (!answer->Answered(v1::ActionResult::OUTCOME_DONE)) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_GATE, DescribeTaskRefusal(*answer));
+    return StepResult::Failed(v1::RESULT_CODE_TASK_CANNOT_RUN, DescribeTaskRefusal(*answer));
   }
   const v1::TaskPlan& plan = answer->result.task_plan();
   if (NodeHasToLeave(context->op.spec.rollout().task(), plan)) return StepResult::Done();

@@ -50,7 +50,7 @@ StepResult AwaitOrFailUnread(const std::string& node, StepContext* context) {
   if (context->now < deadline) return StepResult::Waiting("a node's agent to connect");
   const IssuedAction* const last = operation.LastAttempt(ComparisonPurpose(operation, node, 0));
   const bool has_message = last != nullptr && !last->result.message().empty();
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+  return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,
                             absl::StrCat("the release on ", node, " could not be read: ",
                                          has_message ? last->result.message() : "its agent did not answer"));
 }
@@ -71,7 +71,7 @@ StepResult CompareWithServingNodes(StepContext* context) {
   if (!has_read_a_peer) return AwaitOrFailUnread(operation.instance_nodes.front(), context);
   RETURN_UNLESS_DONE(ReadFilesInPlace(node, context));
   if (!ComparedFilesOf(operation, node).has_value()) return AwaitOrFailUnread(node, context);
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+  return StepResult::Failed(v1::RESULT_CODE_RELEASE_REPLACED,
                             absl::StrCat(ReplacedReleaseProblem(operation.spec),
                                          "; copy their files to it, and run 'jettyfleet node back ", node, "'"));
 }

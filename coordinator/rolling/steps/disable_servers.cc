@@ -21,7 +21,7 @@ namespace {
 StepResult AcceptOpenConnections(const NodeRun& run, uint64_t open, StepContext* context) {
   if (open == 0 || run.HasReached(v1::NODE_STEP_CONNECTIONS_LEFT)) return StepResult::Done();
   const std::optional<std::string> refusal = TooManyConnectionsToCut(context->op, run, open);
-  if (refusal.has_value()) return StepResult::Failed(v1::StopRequested::CAUSE_CONNECTIONS, *refusal);
+  if (refusal.has_value()) return StepResult::Failed(v1::RESULT_CODE_TOO_MANY_CONNECTIONS, *refusal);
   return context->RecordOpenConnections(run.node, static_cast<uint32_t>(open));
 }
 
@@ -30,7 +30,7 @@ StepResult AwaitVerifiedDrain(const NodeRun& run, const LbDrain& drain, KeptConn
   if (IsNodeUnderRepair(context->op, run.node) || run.HasReached(v1::NODE_STEP_DRAIN_UNVERIFIED))
     return StepResult::Done();
   const DrainVerdict verdict = VerifyDrain(drain, kept, context);
-  if (verdict.state == DrainVerdict::kFailed) return RoutingFailure(context->op, verdict.reason);
+  if (verdict.state == DrainVerdict::kFailed) return StepResult::Failed(v1::RESULT_CODE_ROUTING_FAULT, verdict.reason);
   if (verdict.state == DrainVerdict::kCannotBeVerified && NeedsTrafficSeenByNode(run, *context)) {
     return context->RecordMilestone(run.node, v1::NODE_STEP_DRAIN_UNVERIFIED);
   }

@@ -19,7 +19,8 @@ StepResult ExtendLbLease(const LbDrain& drain, const LeasedServer& server, StepC
   if (RecentAttemptsAt(context->op, purpose).failures >= kForwardAttempts) {
     return NoAnswer(context->op, purpose, absl::StrCat("renew the lease of ", server.backend, "/", server.server));
   }
-  return RenewServerLease(drain, server, purpose, {.outlasts_coordinator = true}, context);
+  return RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_ORDINARY, {.outlasts_coordinator = true},
+                          context);
 }
 
 StepResult ExtendLbLeases(const NodeRun& run, StepContext* context) {

@@ -22,11 +22,8 @@ namespace {
 std::set<std::string> ResourcesToBan(const NodeRun& run, const StepContext& context) {
   std::set<std::string> resources;
   for (const IssuedAction& action : context.op.actions) {
-    const v1::EvictNode& ban = action.action.evict_node();
-    if (action.action.has_evict_node() && action.node == run.node &&
-        IsAddressLease(ban.lease_id(), context.op.id, run.node)) {
-      resources.insert(ban.clone());
-    }
+    if (action.role == v1::ActionIssued::ROLE_ADDRESS_BAN && action.node == run.node)
+      resources.insert(action.action.evict_node().clone());
   }
   if (!resources.empty()) return resources;
   for (const NodeRun* const member : context.op.UnderWay()) {
@@ -60,7 +57,8 @@ StepResult EnsureBan(const NodeRun& run, const std::string& resource, int index,
   // The ban lasts longer than an eviction, because it also has to cover the move of the address and the drain.
   *ban->mutable_duration() =
       ToProto(FromProto(spec.lease()) + FromProto(spec.drain_deadline()) + FromProto(spec.step_deadline()));
-  return context->Send(context->dc->host, run.node, purpose, action, kPcsActionTimeout);
+  return context->Send(context->dc->host, run.node, purpose, action, kPcsActionTimeout,
+                       v1::ActionIssued::ROLE_ADDRESS_BAN);
 }
 
 StepResult MoveAddresses(const NodeRun& run, StepContext* context) {
@@ -87,7 +85,7 @@ StepResult MoveAddresses(const NodeRun& run, StepContext* context) {
   }
   context->WakeAt(deadline);
   if (context->now < deadline) return StepResult::Waiting("the addresses to move");
-  return StepResult::Failed(v1::StopRequested::CAUSE_DEADLINE,
+  return StepResult::Failed(v1::RESULT_CODE_DEADLINE_MISSED,
                             absl::StrCat("node ", run.node, ": ", absl::StrJoin(resources, ", "),
                                          " must move to another node first, but no move was seen in time; 'pcs "
                                          "resource status' shows where it runs"));

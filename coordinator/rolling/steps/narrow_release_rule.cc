@@ -119,7 +119,7 @@ StepResult ComputeAndWriteNarrowedRule(StepContext* context) {
   if (operation.is_stopped() || IsNodesOwn(operation.policy, PartsOf(rollout).front())) return StepResult::Done();
   // A missing release rule fails the operation, because a node that was offline could then serve whatever release it
   // has.
-  return StepResult::Failed(v1::StopRequested::CAUSE_CLUSTER, DescribeMissingReleaseRule(marks.mark()));
+  return StepResult::Failed(v1::RESULT_CODE_CLUSTER_CHANGED, DescribeMissingReleaseRule(marks.mark()));
 }
 
 StepResult NarrowReleaseRule(StepContext* context) {

@@ -22,10 +22,6 @@
 namespace jettyfleet {
 namespace {
 
-StepResult RefuseOperation(absl::string_view why) {
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, std::string(why));
-}
-
 // Returns the nodes that an operator has taken out with `node out`, which a rollout goes on without. For a drill it
 // returns none, so that the drill's safety checks fail until they are back.
 std::vector<std::string> NodesInManualMaintenance(const StepContext& context) {
@@ -87,20 +83,22 @@ StepResult PlanNodes(StepContext* context) {
   const Operation& operation = context->op;
   if (operation.planned) return StepResult::Done();
   if (context->resource == nullptr) {
-    return RefuseOperation(absl::StrCat("the description of cluster ", context->view.cluster, " has no resource ",
-                                        operation.spec.resource()));
+    return StepResult::Failed(v1::RESULT_CODE_UNSAFE_SETUP,
+                              absl::StrCat("the description of cluster ", context->view.cluster, " has no resource ",
+                                           operation.spec.resource()));
   }
   const absl::Time since = std::max(operation.began_at, operation.resumed_at);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll, since);
   if (context->dc == nullptr || context->dc->fresh.cluster < since) {
     const absl::Time deadline = since + FromProto(operation.spec.gate_deadline());
     context->WakeAt(deadline);
-    return context->now < deadline ? StepResult::Waiting("a DC with quorum")
-                                   : RefuseOperation("there is currently no DC with quorum");
+    return context->now < deadline
+               ? StepResult::Waiting("a DC with quorum")
+               : StepResult::Failed(v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
   }
   const std::vector<std::string> in_maintenance = NodesInManualMaintenance(*context);
   const absl::StatusOr<std::set<std::string>> targets = ChooseTargetNodes(in_maintenance, *context);
-  if (!targets.ok()) return RefuseOperation(targets.status().message());
+  if (!targets.ok()) return StepResult::Failed(v1::RESULT_CODE_INVALID_NODES, std::string(targets.status().message()));
   return context->RecordPlan(BuildNodePlan(*targets, in_maintenance, *context));
 }
 

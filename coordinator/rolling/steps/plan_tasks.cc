@@ -44,7 +44,7 @@ StepResult CheckTaskPlansOfAllNodes(StepContext* context) {
   if (!all.done()) return all;
   const std::vector<std::string> objections = ProblemsInTaskPlans(plans);
   if (objections.empty()) return StepResult::Done();
-  return StepResult::Failed(v1::StopRequested::CAUSE_GATE, absl::StrJoin(objections, "; "));
+  return StepResult::Failed(v1::RESULT_CODE_TASK_CANNOT_RUN, absl::StrJoin(objections, "; "));
 }
 
 }  // namespace

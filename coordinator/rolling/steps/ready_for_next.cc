@@ -60,7 +60,7 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
                                ? "the node's agent did not answer; see its log: journalctl -u jettyfleet-agent"
                                : DescribeReadinessAnswer(host, answer);
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_DEADLINE,
+      v1::RESULT_CODE_DEADLINE_MISSED,
       absl::StrCat("node ", node, ": ", resource.ready_for_next().path(), " did not confirm within ",
                    absl::FormatDuration(timeout), " that the next node may be taken out; ", seen));
 }

@@ -79,8 +79,8 @@ StepResult RenewTaskLeases(const NodeRun& run, StepContext* context) {
   const LbDrain drain = BuildLbDrain(operation, context->view, run);
   for (const LeasedServer& server : drain.servers) {
     if (server.lb == nullptr || ended.contains(server.lease_id)) continue;
-    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), {.time_left = drain.lease / 2},
-                               context));
+    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
+                               {.time_left = drain.lease / 2}, context));
   }
   if (context->dc == nullptr || ended.contains(CibLeaseId(operation.id, run.node))) return all;
   const std::string purpose = PurposeOn(operation, run.node, "renew-standby");
@@ -88,7 +88,8 @@ StepResult RenewTaskLeases(const NodeRun& run, StepContext* context) {
   context->WakeAt(due);
   if (context->now < due) return all;
   const v1::Action renewal = StandbyAction(run, FromProto(operation.spec.lease()), /*renews=*/true, *context);
-  return context->Send(context->dc->host, run.node, purpose, renewal, kCibActionTimeout);
+  return context->Send(context->dc->host, run.node, purpose, renewal, kCibActionTimeout,
+                       v1::ActionIssued::ROLE_RENEWAL);
 }
 
 // Returns the milestone that marks a task's `phase` in the report's timeline, or UNSPECIFIED if the phase has none.
@@ -126,7 +127,7 @@ StepResult RunTask(const NodeRun& run, StepContext* context) {
   if (task == nullptr) return StartTask(run, context);
   const bool is_over = task->phase() == v1::MaintenanceFact::PHASE_OVER;
   if (is_over && task->result() == v1::MaintenanceFact::RESULT_FAILED) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_ACTION_FAILED,
+    return StepResult::Failed(v1::RESULT_CODE_TASK_FAILED,
                               absl::StrCat("task ", task->task(), " failed on ", run.node, ": ", task->problem()));
   }
   const v1::NodeStep milestone = MilestoneOfPhase(task->phase());

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "common/archive/release_kind.h"
 #include "common/proto_time.h"
@@ -22,11 +21,12 @@
 namespace jettyfleet {
 namespace {
 
-// Agents of earlier versions take everything but a WAR for a configuration, and refuse it as one.
-const char* UpdateAdvice(const v1::RolloutPart& part, const v1::ActionResult& result) {
-  const bool is_mistaken = !IsConfigurationPart(part) && !absl::StrContains(result.message(), part.target()) &&
-                           absl::StrContains(result.message(), "configuration");
-  return is_mistaken ? "; if the node's agent is older than the coordinator, update the agent" : "";
+// Early agents take everything but a WAR for a configuration, and refuse it as one. They cannot compare archives
+// either.
+const char* UpdateAdvice(const v1::RolloutPart& part, const HostView* host) {
+  const bool may_be_too_old =
+      host != nullptr && !host->compares_archives && !IsConfigurationPart(part) && !IsWarPath(part.target());
+  return may_be_too_old ? "; if the node's agent is older than the coordinator, update the agent" : "";
 }
 
 StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* context) {
@@ -62,7 +62,7 @@ StepResult StageRelease(StepContext* context) {
   context->WakeAt(began + timeout);
   if (context->now < began + timeout) return all;
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_DEADLINE,
+      v1::RESULT_CODE_DEADLINE_MISSED,
       absl::StrCat("the archive was not staged on every node within ", absl::FormatDuration(timeout)));
 }
 
@@ -81,9 +81,9 @@ StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part
   if (last != nullptr && last->ended && !last->unanswered) {
     if (last->Answered(v1::ActionResult::OUTCOME_DONE)) return StepResult::Done();
     return StepResult::Failed(
-        v1::StopRequested::CAUSE_ACTION_FAILED,
+        v1::RESULT_CODE_STAGING_FAILED,
         absl::StrCat(IsConfigurationPart(part) ? "the configuration" : "the archive", " cannot be staged on ", node,
-                     ": ", last->result.message(), UpdateAdvice(part, last->result)));
+                     ": ", last->result.message(), UpdateAdvice(part, ConnectedNode(context->view, node))));
   }
   const HostView* const host = ConnectedNode(context->view, node);
   if (host == nullptr) return StepResult::Waiting("a node's agent to connect");

@@ -29,7 +29,7 @@ StepResult StopProbe(StepContext* context) {
   }
   if (context->op.is_stopped()) return StepResult::Done();
   const std::optional<std::string> exceeded = OverspentBudget(context->op, context->input.traffic);
-  return exceeded.has_value() ? StepResult::Failed(v1::StopRequested::CAUSE_BUDGET, *exceeded) : StepResult::Done();
+  return exceeded.has_value() ? StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *exceeded) : StepResult::Done();
 }
 
 }  // namespace

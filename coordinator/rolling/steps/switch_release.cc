@@ -81,7 +81,7 @@ StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> d
   const absl::Time before = *down_until - kSwitchReserve;
   if (context->now + kShortestSwitch >= before) {
     return StepResult::Failed(
-        v1::StopRequested::CAUSE_DEADLINE,
+        v1::RESULT_CODE_DEADLINE_MISSED,
         absl::StrCat("the lease expires too soon to change the archive on ", run.node, "; use a longer lease"));
   }
   return context->Send(run.node, run.node, purpose, SwitchReleaseAction(run, before, *context), kSwitchTimeout);

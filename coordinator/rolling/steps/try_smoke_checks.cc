@@ -13,7 +13,6 @@
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/repair/repair.h"
-#include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
@@ -64,7 +63,7 @@ StepResult RunTrial(const std::string& node, const SmokeTestPlan& plan, StepCont
 StepResult Refusal(const IssuedAction& trial, const Application& application) {
   const std::string subject = application.is_own ? "node" : absl::StrCat(application.resource->name(), " on node");
   if (!trial.Answered(v1::ActionResult::OUTCOME_DONE)) {
-    return StepResult::Failed(v1::StopRequested::CAUSE_GATE,
+    return StepResult::Failed(v1::RESULT_CODE_SMOKE_TRIAL_FAILED,
                               absl::StrCat(subject, " ", trial.node, " ", DescribeSmokeTestProblem(trial.result)));
   }
   const v1::SmokeTestResult& verdict = trial.result.smoke_test();
@@ -72,7 +71,7 @@ StepResult Refusal(const IssuedAction& trial, const Application& application) {
       verdict.output().empty() ? ""
                                : absl::StrCat(" (its output ends with: ", absl::StrJoin(verdict.output(), " | "), ")");
   return StepResult::Failed(
-      v1::StopRequested::CAUSE_GATE,
+      v1::RESULT_CODE_SMOKE_TRIAL_FAILED,
       absl::StrCat(subject, " ", trial.node, " already fails the smoke test before any change: ", verdict.problem(),
                    output,
                    "; correct smoke_test in the description, or use --smoke-test no-trial if this rollout is meant to "
@@ -110,7 +109,7 @@ StepResult TryApplication(const Application& application, StepContext* context) 
   // An implicit test refuses nothing: where it does not work, it is left out.
   if (!all.done() || plan->is_implicit) return all;
   // A resumed rollout has had its trial, and `rollout resume` has no option to leave this one out.
-  bool is_sound = !EarlierPartId(context->op.id).empty() ||
+  bool is_sound = context->op.spec.rollout().has_continues() ||
                   absl::c_any_of(trials, [](const IssuedAction* trial) { return HasPassedSmokeTest(trial->result); });
   if (!is_sound && !nodes.others.empty()) {
     RETURN_UNLESS_DONE(RunTrial(nodes.others.front(), *plan, context));

@@ -62,7 +62,7 @@ absl::Status ChangeDesk::Begin(Order order) {
 void ChangeDesk::Abort(const std::string& cluster, const std::string& by) {
   Running& running = *running_.at(cluster);
   const ActBook& book = running.order.book;
-  std::vector records{StopRecord(HeadOf(book, clock_.WallNow()), v1::StopRequested::CAUSE_OPERATOR, by)};
+  std::vector records{StopRecord(HeadOf(book, clock_.WallNow()), v1::RESULT_CODE_ABORTED_BY_OPERATOR, by)};
   // Without it the next coordinator goes on with an apply.
   if (const absl::Status kept = journal_.Append(&records, RecordUse::kUndo); !kept.ok()) {
     LogError(absl::StrCat("the abort of ", book.id, " could not be recorded in the journal: ", kept.message()));

@@ -67,6 +67,7 @@ v1::ClusterStatus StatusOf(const ClusterView& view, bool summary, absl::Time now
     if (finding.passed() == v1::ANSWER_YES) continue;
     const std::string problem = absl::StrCat(finding.subject(), ": ", finding.detail());
     status.add_problems(problem);
+    if (finding.kind() == v1::VerifyFinding::KIND_RELEASES) status.add_release_problems(problem);
     if (!IsPlanned(view, finding, absent)) status.add_unplanned_problems(problem);
   }
   *status.mutable_quarantined() = {view.quarantined.begin(), view.quarantined.end()};

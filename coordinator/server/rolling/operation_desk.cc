@@ -432,6 +432,7 @@ absl::Status OperationDesk::Replay(const std::string& cluster, const std::string
     last_at = FromProto(record.at());
     if (const absl::Status applied = Apply(record, operation); !applied.ok() && !set_aside.has_value()) {
       set_aside.emplace().set_state(v1::OPERATION_STATE_ABORTED);
+      set_aside->set_code(v1::RESULT_CODE_COORDINATOR_FAULT);
       set_aside->set_reason(absl::StrCat("set aside, because it cannot be resumed: ", applied.message()));
     }
     return true;

@@ -192,13 +192,13 @@ absl::Status OperationRunner::StopForBadDecision(const ClusterView& view, const 
   trial_ = operation_;
   if (operation_.stop.has_value()) return problem;
   const std::string reason = absl::StrCat("a bug in jettyfleet stopped the operation: ", problem.message());
-  return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::StopRequested::CAUSE_ACTION_FAILED, reason));
+  return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::RESULT_CODE_COORDINATOR_FAULT, reason));
 }
 
 absl::Status OperationRunner::StopForJournal(const ClusterView& view, const absl::Status& failure) {
   const std::string reason =
       absl::StrCat("the journal cannot be written (", std::string(failure.message()), "); free space on its disk");
-  return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::StopRequested::CAUSE_ACTION_FAILED, reason));
+  return Note(StopRecord(HeadBy(view.coordinator_uuid, reason), v1::RESULT_CODE_COORDINATOR_FAULT, reason));
 }
 
 }  // namespace jettyfleet

@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/quarantine.h"
@@ -29,7 +30,6 @@
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rpc/grpc_status.h"
 #include "coordinator/server/rolling/release_comparison.h"
 #include "coordinator/server/rolling/task_plans.h"
 
@@ -121,6 +121,9 @@ void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolve
   rollout->clear_rolls_back();
   rollout->clear_back_to();
   rollout->clear_catches_up();
+  rollout->clear_continues();
+  rollout->clear_retries();
+  rollout->clear_is_automatic();
   if (rollout->has_task()) ChooseForTask(&spec);
   if (rollout->has_task() || rollout->restart_only()) return resolved(absl::OkStatus(), std::move(spec));
   if (const absl::Status checked = CheckNames(*rollout); !checked.ok()) return resolved(checked, std::move(spec));
@@ -265,12 +268,12 @@ void RolloutDesk::Start(v1::DrillSpec spec, const std::string& request_id, v1::S
           });
 }
 
-absl::Status RolloutDesk::CheckNewest(const std::string& id, const char* command) const {
-  const std::string next = NextPartId(id);
+absl::Status RolloutDesk::CheckNewest(const Operation& rollout, const char* command) const {
+  const std::string next = NextPartId(rollout.id, rollout.spec);
   Operation later;
   if (!operations_.Replay("", next, &later).ok()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("rollout ", id, " continued as ", next, "; use 'jettyfleet rollout ", command, " ", next, "'"));
+  return absl::FailedPreconditionError(absl::StrCat("rollout ", rollout.id, " continued as ", next,
+                                                    "; use 'jettyfleet rollout ", command, " ", next, "'"));
 }
 
 absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const std::string& who,
@@ -279,7 +282,7 @@ absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const 
   if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
   absl::StatusOr<v1::DrillSpec> spec = ContinuationOf(rollout);
   if (!spec.ok()) return spec.status();
-  if (const absl::Status newest = CheckNewest(rollout.id, "resume"); !newest.ok()) return newest;
+  if (const absl::Status newest = CheckNewest(rollout, "resume"); !newest.ok()) return newest;
   if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
     if (const absl::Status current = CheckMayResume(rollout, view->deployments); !current.ok()) return current;
   }
@@ -293,7 +296,7 @@ absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const 
   AddNodesThatCaughtUp(rollout, &*spec);
   spec->set_who(who);
   spec->set_why(request.why());
-  *operation_id = NextPartId(rollout.id);
+  *operation_id = NextPartId(rollout.id, rollout.spec);
   return operations_.StartFollowing(*spec, *operation_id);
 }
 
@@ -301,15 +304,14 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
                                    std::string* operation_id) {
   Operation rollout;
   if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
-  if (const absl::Status newest = CheckNewest(rollout.id, "rollback"); !newest.ok()) return newest;
+  if (const absl::Status newest = CheckNewest(rollout, "rollback"); !newest.ok()) return newest;
   std::vector<Operation> earlier;
-  for (std::string id = EarlierPartId(rollout.id); !id.empty(); id = EarlierPartId(id)) {
+  for (std::string id = rollout.spec.rollout().continues().id(); !id.empty();
+       id = earlier.back().spec.rollout().continues().id()) {
     earlier.emplace_back();
     if (const absl::Status found = operations_.Replay("", id, &earlier.back()); !found.ok()) return found;
   }
-  const auto nothing = [](const std::string& why) {
-    return WithDetails(absl::FailedPreconditionError(why), kNothingToGoBackTo);
-  };
+  const auto nothing = [](const std::string& why) { return RefusalError(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK, why); };
   absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, earlier);
   if (!spec.ok()) {
     return rollout.end.has_value() ? nothing(std::string(spec.status().message())) : spec.status();
@@ -337,11 +339,9 @@ void RolloutDesk::AddNodesThatCaughtUp(const Operation& rollout, v1::DrillSpec* 
   const v1::ResourceDescription* const resource =
       dc == nullptr ? nullptr : FindResource(*view, rollout.spec.resource());
   if (resource == nullptr) return;
-  Operation first = rollout;
-  for (std::string id = EarlierPartId(rollout.id); !id.empty(); id = EarlierPartId(id)) {
-    first = {};
-    if (!operations_.Replay("", id, &first).ok()) return;
-  }
+  const v1::Predecessor& earlier = rollout.spec.rollout().continues();
+  Operation first;
+  if (!operations_.Replay("", earlier.id().empty() ? rollout.id : earlier.first_id(), &first).ok()) return;
   if (!first.spec.nodes().empty()) return;
   const std::string mark = MarkOf(view->description, resource->name(), rollout.spec.rollout().target());
   const v1::ReleaseRuleFact* const rule = FindReleaseRule(*dc, mark);
@@ -366,7 +366,7 @@ void RolloutDesk::RollbackIfAllowed(const v1::RollbackRolloutRequest& request, c
   // Going back behind an earlier deployment also removes what later ones have put into the same places.
   if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
     // The refusal of an earlier part names the latest one.
-    if (const absl::Status newest = CheckNewest(rollout.id, "rollback"); !newest.ok()) return done(newest);
+    if (const absl::Status newest = CheckNewest(rollout, "rollback"); !newest.ok()) return done(newest);
     if (const absl::Status current = CheckIsNotReplaced(rollout, view->deployments); !current.ok())
       return done(current);
     const std::vector<v1::RolloutPart> own = removed;
@@ -516,12 +516,12 @@ void RolloutDesk::NameConfigurations(v1::DrillSpec* back) const {
 void RolloutDesk::FollowUp(const Operation& ended) {
   if (std::optional<v1::DrillSpec> again = NextTryOf(ended); again.has_value()) {
     again->set_why(absl::StrCat("rollback ", ended.id, " did not complete: ", ended.end->reason()));
-    const absl::Status begun = operations_.StartFollowing(*again, NextTryId(ended.id));
+    const absl::Status begun = operations_.StartFollowing(*again, NextTryId(ended));
     if (!begun.ok()) LogError(absl::StrCat("rollback ", ended.id, " is not retried: ", begun.message()));
     return;
   }
   if (!WantsRollback(ended)) return;
-  v1::DrillSpec spec = *RollbackOf(ended);
+  v1::DrillSpec spec = AutomaticRollbackOf(ended);
   NameConfigurations(&spec);
   spec.set_why(absl::StrCat("rollout ", ended.id, " failed: ", ended.end->reason()));
   const absl::Status begun = operations_.StartFollowing(spec, FollowingRollbackId(ended.id));

@@ -46,8 +46,8 @@ class RolloutDesk : public Desk {
   absl::Status GoOn(const v1::ResumeOperationRequest& request, const std::string& who, std::string* operation_id);
 
   // Begins the rollout that takes another one back, with all that it went on with, under `*operation_id` where that is
-  // not empty. FAILED_PRECONDITION, in one line: there is nothing to go back to (then the status has kNothingToGoBackTo
-  // as its details), or something changes the cluster now.
+  // not empty. FAILED_PRECONDITION, in one line: there is nothing to go back to (RESULT_CODE_NOTHING_TO_ROLL_BACK), or
+  // something changes the cluster now.
   absl::Status Rollback(const v1::RollbackRolloutRequest& request, const std::string& who, std::string* operation_id);
 
   // Does the same for a person's request, which is refused without `force` if the rollback would remove a version that
@@ -81,8 +81,8 @@ class RolloutDesk : public Desk {
   void UpdateNewReleases(const Operation& operation);
   // Gives a rollback's configurations the version that they go back to; none where nodes had them by themselves.
   void NameConfigurations(v1::DrillSpec* back) const;
-  // FAILED_PRECONDITION: rollout `id` went on as another, which `command` is to name instead.
-  absl::Status CheckNewest(const std::string& id, const char* command) const;
+  // FAILED_PRECONDITION: the rollout went on as another, which `command` is to name instead.
+  absl::Status CheckNewest(const Operation& rollout, const char* command) const;
   // Where none is named: every node with an instance is to be visited, so the resource that has the most.
   void ChooseForTask(v1::DrillSpec* spec) const;
   // Fills in the folder of each configuration that has no target.

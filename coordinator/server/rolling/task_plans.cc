@@ -26,7 +26,14 @@ std::string ErrorOf(const v1::ActionResult& result) {
 
 // A refusal counts for more than a comparison that could not be made.
 void SetNotTried(const std::string& why, v1::PlannedVisit* visit) {
-  if (visit->changes_error().empty()) visit->set_changes_error(absl::StrCat("not tried: ", why));
+  if (!visit->changes_error().empty()) return;
+  visit->set_changes_error(absl::StrCat("not tried: ", why));
+  visit->set_not_tried(true);
+}
+
+void SetRefused(const std::string& why, v1::PlannedVisit* visit) {
+  visit->set_changes_error(why);
+  visit->set_not_tried(false);
 }
 
 void AddComparison(const v1::RolloutPart& part, const v1::ActionResult& result, v1::PlannedVisit* visit) {
@@ -37,7 +44,7 @@ void AddComparison(const v1::RolloutPart& part, const v1::ActionResult& result, 
   if (result.outcome() != v1::ActionResult::OUTCOME_REFUSED && !IsConfigurationPart(part)) {
     return SetNotTried(ErrorOf(result), visit);
   }
-  visit->set_changes_error(ErrorOf(result));
+  SetRefused(ErrorOf(result), visit);
 }
 
 // Returns why the node cannot be asked about a file or tree, or an empty string.
@@ -57,6 +64,7 @@ void MarkNotTried(bool compare_archives, v1::PlanRolloutResponse* response) {
     return IsConfigurationPart(part) || (compare_archives && part.kind() == v1::RELEASE_KIND_TREE);
   });
   for (v1::PlannedVisit& visit : *response->mutable_visits()) {
+    visit.set_not_tried(compares || response->spec().rollout().has_task());
     if (response->spec().rollout().has_task()) {
       visit.set_task_error(kNotTried);
     } else if (compares) {
@@ -109,7 +117,7 @@ void AskForChanges(Agents& agents, const ClusterView& view, const std::string& i
       const std::string name = absl::StrCat(visit->node(), "/compare-", number);
       const absl::Duration time = part.kind() == v1::RELEASE_KIND_TREE ? kTreeComparisonTime : kComparisonTime;
       const bool asked = agents.Look(view, visit->node(), id, name, action, time, answered);
-      if (!asked) visit->set_changes_error("its agent is not connected");
+      if (!asked) SetRefused("its agent is not connected", visit);
     }
   }
 }

@@ -10,12 +10,12 @@
 #include "common/description/label.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/spec.h"
-#include "coordinator/rpc/grpc_status.h"
 #include "coordinator/schedule/calendar_event.h"
 #include "coordinator/verify/judge.h"
 #include "coordinator/verify/readiness.h"
@@ -117,7 +117,8 @@ void WaveDesk::Step(FleetRun* run) {
     if (begun.ok()) continue;
     const bool is_held = !part.rolls_back().empty() && !hands_.holder(part.cluster()).empty();
     const bool again = absl::IsResourceExhausted(begun) || is_held;
-    if (!part.rolls_back().empty() && DetailsOf(begun) == kNothingToGoBackTo) {
+    if (!part.rolls_back().empty() &&
+        ParseRefusalCode(RefusalCodeName(begun)) == v1::RESULT_CODE_NOTHING_TO_ROLL_BACK) {
       run->NothingToDo(part.cluster(), std::string(begun.message()));
     } else {
       run->NotBegun(part.cluster(), std::string(begun.message()), again, clock_.WallNow());
@@ -130,12 +131,12 @@ absl::Status WaveDesk::BeginPart(const v1::FleetOperation& operation, const v1::
   v1::DrillSpec spec = operation.spec().operation();
   if (!part.rolls_back().empty()) {
     std::string newest = part.rolls_back();
-    absl::Status known;
-    for (std::string next = newest; known.ok(); next = NextPartId(newest)) {
-      newest = next;
-      known = hands_.find(NextPartId(newest)).status();
+    absl::StatusOr<v1::OperationReport> next = hands_.find(NextPartId(newest, spec));
+    while (next.ok()) {
+      newest = next->id();
+      next = hands_.find(NextPartId(newest, next->spec()));
     }
-    if (!absl::IsNotFound(known)) return known;
+    if (!absl::IsNotFound(next.status())) return next.status();
     v1::RollbackRolloutRequest request;
     request.set_operation_id(newest);
     request.set_why(spec.why());
@@ -180,7 +181,7 @@ void WaveDesk::TakeBack(const v1::FleetOperation& ended) {
 
 void WaveDesk::OnOperation(const OperationNews& news) {
   if (!news.ended) {
-    const std::string earlier = EarlierPartId(news.id);
+    const std::string& earlier = news.spec.rollout().continues().id();
     for (auto& [id, run] : running_) {
       if (!earlier.empty()) run.GoesOnAs(earlier, news.id);
     }

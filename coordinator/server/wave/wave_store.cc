@@ -4,6 +4,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "common/earlier_formats.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -52,6 +53,7 @@ absl::StatusOr<v1::FleetOperation> WaveStore::Find(const std::string& id) const 
         !operation.mutable_parts(part)->ParseFromString(value)) {
       return Damaged(id);
     }
+    AddMissingFields(operation.mutable_parts(part));
   }
   return operation;
 }

@@ -14,6 +14,10 @@
 namespace jettyfleet {
 namespace {
 
+std::string NextStepText(const Operation& rollout, v1::OperationState outcome) {
+  return PauseRemark(rollout, outcome).value_or(v1::Remark()).text();
+}
+
 using Records = std::vector<v1::JournalRecord>;
 using testing::ElementsAre;
 using testing::HasSubstr;
@@ -58,8 +62,10 @@ TEST(Continuation, ARefusedOneCanBeResumedAgain) {
   records.back().mutable_operation_ended()->set_state(v1::OPERATION_STATE_REFUSED);
   Operation refused = OperationFrom(records, Noon());
   EXPECT_FALSE(ContinuationOf(refused).ok());
-  refused.id = NextPartId(refused.id);
-  EXPECT_TRUE(ContinuationOf(refused).ok());
+  refused.spec = *ContinuationOf(OperationFrom(PausedRollout(), Noon()));
+  refused.id = "d-1-part2";
+  ASSERT_TRUE(ContinuationOf(refused).ok());
+  EXPECT_EQ(ContinuationOf(refused)->rollout().continues().id(), "d-1-part2");
 }
 
 TEST(Continuation, OnlyWhatPausedAtAFailureGoesOn) {
@@ -94,11 +100,15 @@ TEST(Continuation, OnlyWhatPausedAtAFailureGoesOn) {
 
 TEST(Continuation, PartsAreNumbered) {
   const std::string first = "ro-20261123-174201-ab12";
-  EXPECT_EQ(NextPartId(first), first + "-part2");
-  EXPECT_EQ(NextPartId(first + "-part2"), first + "-part3");
-  EXPECT_EQ(EarlierPartId(first + "-part3"), first + "-part2");
-  EXPECT_EQ(EarlierPartId(first + "-part2"), first);
-  EXPECT_EQ(EarlierPartId(first), "");
+  Operation part = OperationFrom(PausedRollout(), Noon());
+  part.id = first;
+  EXPECT_EQ(NextPartId(part.id, part.spec), first + "-part2");
+  part.spec = *ContinuationOf(part);
+  EXPECT_EQ(part.spec.rollout().continues().id(), first);
+  part.id = first + "-part2";
+  EXPECT_EQ(NextPartId(part.id, part.spec), first + "-part3");
+  EXPECT_EQ(ContinuationOf(part)->rollout().continues().id(), first + "-part2");
+  EXPECT_EQ(ContinuationOf(part)->rollout().continues().first_id(), first);
   EXPECT_TRUE(IsOperationId(first + "-part12"));
 }
 
@@ -106,16 +116,16 @@ TEST(Continuation, TheReportSaysHow) {
   Records records = PausedRollout();
   records.pop_back();
   const Operation ending = OperationFrom(records, Noon());
-  EXPECT_THAT(PauseRemark(ending, v1::OPERATION_STATE_FAILED),
+  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED),
               HasSubstr("'jettyfleet rollout resume d-1' continues with node-02, node-03"));
-  EXPECT_THAT(PauseRemark(ending, v1::OPERATION_STATE_FAILED), HasSubstr("rollout rollback d-1"));
-  EXPECT_EQ(PauseRemark(ending, v1::OPERATION_STATE_PASSED), "");
+  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("rollout rollback d-1"));
+  EXPECT_EQ(NextStepText(ending, v1::OPERATION_STATE_PASSED), "");
   SpecOf(&records)->set_cannot_go_back(true);
-  EXPECT_THAT(PauseRemark(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
+  EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
               testing::Not(HasSubstr("rollback")));
   SpecOf(&records)->set_cannot_go_back(false);
   SpecOf(&records)->set_restart_only(true);
-  EXPECT_THAT(PauseRemark(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
+  EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
               testing::Not(HasSubstr("rollback")))
       << "a restart changed nothing";
 }
@@ -125,13 +135,13 @@ TEST(Continuation, TheReportOfAFailureNamesTheRollback) {
   records.pop_back();
   SpecOf(&records)->set_on_failure(v1::ON_FAILURE_ROLLBACK);
   const Operation ending = OperationFrom(records, Noon());
-  EXPECT_THAT(PauseRemark(ending, v1::OPERATION_STATE_FAILED), HasSubstr("'jettyfleet rollout watch d-1-back'"));
-  EXPECT_EQ(PauseRemark(ending, v1::OPERATION_STATE_ABORTED), "");
+  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("'jettyfleet rollout watch d-1-back'"));
+  EXPECT_EQ(NextStepText(ending, v1::OPERATION_STATE_ABORTED), "");
   SpecOf(&records)->set_on_failure(v1::ON_FAILURE_STOP);
-  EXPECT_THAT(PauseRemark(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
+  EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
               HasSubstr("'jettyfleet rollout rollback d-1' restores"));
   SpecOf(&records)->set_cannot_go_back(true);
-  EXPECT_EQ(PauseRemark(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED), "");
+  EXPECT_EQ(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED), "");
 }
 
 }  // namespace

@@ -199,7 +199,5 @@ TEST(IsOperationId, TakesWhatCanBePartOfALeasesName) {
   }
 }
 
-TEST(PurposeOf, LeavesTheAttemptOut) { EXPECT_EQ(PurposeOf("d-1/node-01/act/7.2"), "d-1/node-01/act"); }
-
 }  // namespace
 }  // namespace jettyfleet

@@ -5,10 +5,16 @@
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/procedure/procedures.h"
+#include "coordinator/rolling/report/remarks.h"
 #include "tests/coordinator/rolling/decide_case.h"
 
 namespace jettyfleet {
 namespace {
+
+std::string RemarksText(const Operation& operation, const ClusterView& view, const v1::TrafficSummary& traffic) {
+  return absl::StrJoin(Remarks(operation, Outcome(operation), view, traffic), "\n",
+                       [](std::string* out, const v1::Remark& remark) { out->append(remark.text()); });
+}
 
 // The record, so many seconds after noon.
 v1::JournalRecord At(int seconds, v1::JournalRecord record) {
@@ -69,7 +75,7 @@ TEST(Remarks, SayWhatARestartOfTheCoordinatorHasLeftUnchecked) {
   v1::TrafficSummary traffic;
   traffic.set_requests(100);
   const auto says = [&](const std::string& text) {
-    return absl::StrJoin(Remarks(operation, view, traffic), "\n").find(text) != std::string::npos;
+    return RemarksText(operation, view, traffic).find(text) != std::string::npos;
   };
   EXPECT_FALSE(says("sessions: "));
   EXPECT_FALSE(says("--budget-slower"));
@@ -199,13 +205,12 @@ TEST(Remarks, SayWhatTheNumbersDoNot) {
   std::vector<v1::JournalRecord> records = WholeVisit();
   records.push_back(At(30, resumed));
   ClusterView view = HealthyView();
-  EXPECT_NE(absl::StrJoin(Remarks(OperationFrom(records, Noon()), view, {}), "\n").find("no traffic was sent"),
-            std::string::npos);
+  EXPECT_NE(RemarksText(OperationFrom(records, Noon()), view, {}).find("no traffic was sent"), std::string::npos);
   view.description.mutable_traffic()->set_url("http://lb-01/");
   v1::TrafficSummary traffic;
   traffic.set_sessions_lost(4);
   traffic.set_stood_still_ms(60'400);
-  const std::string text = absl::StrJoin(Remarks(OperationFrom(records, Noon()), view, traffic), "\n");
+  const std::string text = RemarksText(OperationFrom(records, Noon()), view, traffic);
   EXPECT_NE(text.find("4 lost"), std::string::npos) << text;
   EXPECT_NE(text.find("keeps sessions in memory"), std::string::npos) << text;
   EXPECT_NE(text.find("restarted during the operation (1 time)"), std::string::npos) << text;
@@ -215,7 +220,7 @@ TEST(Remarks, SayWhatTheNumbersDoNot) {
 TEST(Remarks, OfANodeThatServedNobodyNameNoBalance) {
   Operation operation = OperationFrom(WholeVisit(), Noon());
   (*operation.visits.at(0).report.mutable_baseline()->mutable_by_node())["node-02"].set_answers(50);
-  const auto remarks = [&operation] { return absl::StrJoin(Remarks(operation, HealthyView(), {}), "\n"); };
+  const auto remarks = [&operation] { return RemarksText(operation, HealthyView(), {}); };
   EXPECT_NE(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
   operation.visits.at(0).health = v1::NODE_HEALTH_SICK;
   EXPECT_EQ(remarks().find("as happens with 'balance source'"), std::string::npos) << remarks();
@@ -237,7 +242,7 @@ TEST(Remarks, TellWhatCameBackIntoTheCib) {
     return {Issued(id, "node-02", "node-01", removal, true, Noon() + absl::Seconds(20)), ended};
   };
   const auto remarks = [](const std::vector<v1::JournalRecord>& records) {
-    return absl::StrJoin(Remarks(OperationFrom(records, Noon()), HealthyView(), {}), "\n");
+    return RemarksText(OperationFrom(records, Noon()), HealthyView(), {});
   };
   const std::string text = "jettyfleet-d-1-node-01 reappeared in the CIB and had to be removed a second time";
   std::vector<v1::JournalRecord> records = WholeVisit();

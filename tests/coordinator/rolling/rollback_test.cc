@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "common/earlier_formats.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/targets.h"
@@ -81,6 +82,7 @@ Operation FailedRollback(const std::string& id, bool changed, v1::OperationState
   records.push_back(end);
   operation = OperationFrom(records, Noon());
   operation.id = id;
+  AddMissingFields(id, &operation.spec);
   return operation;
 }
 
@@ -89,6 +91,7 @@ TEST(Rollback, OneThatFailedGoesOnWithTheOthers) {
   ASSERT_TRUE(next.has_value());
   EXPECT_THAT(next->nodes(), ElementsAre("node-01"));
   EXPECT_EQ(next->rollout().rolls_back(), "d-1");
+  EXPECT_EQ(next->rollout().retries().id(), "ro-2");
   EXPECT_TRUE(CheckSpec(HealthyView().description, *next).ok());
 }
 
@@ -107,8 +110,8 @@ TEST(Rollback, TheNextTryComesLastToANodeThatCouldNotBeChanged) {
 }
 
 TEST(Rollback, IsNotTriedForEverNorAgainstAnybodysWord) {
-  EXPECT_EQ(NextTryId("ro-2"), "ro-2-try2");
-  EXPECT_EQ(NextTryId("ro-2-try2"), "ro-2-try3");
+  EXPECT_EQ(NextTryId(FailedRollback("ro-2", true, v1::OPERATION_STATE_FAILED)), "ro-2-try2");
+  EXPECT_EQ(NextTryId(FailedRollback("ro-2-try2", true, v1::OPERATION_STATE_FAILED)), "ro-2-try3");
   EXPECT_TRUE(NextTryOf(FailedRollback("ro-2-try2", true, v1::OPERATION_STATE_FAILED)).has_value());
   EXPECT_FALSE(NextTryOf(FailedRollback("ro-2-try3", true, v1::OPERATION_STATE_FAILED)).has_value());
   EXPECT_FALSE(NextTryOf(FailedRollback("ro-2", true, v1::OPERATION_STATE_ABORTED)).has_value());

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/rollback.h"
@@ -310,7 +311,7 @@ TEST_F(RolloutDeskTest, NothingToGoBackToIsNotTheSameAsNotNow) {
     JournalAll(records, clock_.WallNow());
     const absl::Status nothing = rollouts_.Rollback(request, "operator bob", &id);
     EXPECT_EQ(nothing.code(), absl::StatusCode::kFailedPrecondition) << nothing.message();
-    EXPECT_EQ(DetailsOf(nothing), kNothingToGoBackTo);
+    EXPECT_EQ(RefusalCodeName(nothing), "RESULT_CODE_NOTHING_TO_ROLL_BACK");
   });
 }
 

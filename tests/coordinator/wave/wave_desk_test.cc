@@ -5,7 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "absl/strings/str_cat.h"
+#include "common/earlier_formats.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "tests/testing/agent/fake_clock.h"
@@ -173,6 +175,7 @@ TEST_F(WaveDeskTest, ARollbackTakesBackTheNewestPart) {
   End(paused, v1::OPERATION_STATE_FAILED);
   // Resumed after the whole had ended.
   started_[paused + "-part2"] = started_[paused];
+  AddMissingFields(paused + "-part2", &started_[paused + "-part2"]);
   reports_[paused + "-part2"].set_state(v1::OPERATION_STATE_PASSED);
   v1::RollBackFleetRequest request;
   request.set_operation_id(id);
@@ -190,12 +193,13 @@ TEST_F(WaveDeskTest, OnlyNothingToGoBackToIsNothingToDo) {
   v1::RollBackFleetRequest request;
   request.set_operation_id(id);
   const struct {
-    const char* details;
+    v1::ResultCode code;
     v1::OperationState state;
     bool nothing_to_do;
-  } kCases[] = {{kNothingToGoBackTo, v1::OPERATION_STATE_PASSED, true}, {"", v1::OPERATION_STATE_REFUSED, false}};
+  } kCases[] = {{v1::RESULT_CODE_NOTHING_TO_ROLL_BACK, v1::OPERATION_STATE_PASSED, true},
+                {v1::RESULT_CODE_CLUSTER_IN_USE, v1::OPERATION_STATE_REFUSED, false}};
   for (const auto& one : kCases) {
-    refuse_back_ = WithDetails(absl::FailedPreconditionError("because"), one.details);
+    refuse_back_ = RefusalError(one.code, "because");
     std::string back;
     ASSERT_TRUE(desk_->RollBack(request, "operator ada", &back).ok());
     Look();
