@@ -8,6 +8,7 @@
 #include "common/operation_name.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
+#include "common/render/wait_view.h"
 
 namespace jettyfleet {
 namespace {
@@ -31,7 +32,12 @@ class LiveOutput {
                             ? ""
                             : absl::StrCat("\n  Ctrl-C detaches; the ", OperationNoun(report.spec()), " continues\n")));
     } else {
-      console_.out << RenderProgress(last_, report, absl::Now());
+      const absl::Time now = absl::Now();
+      const std::string changes = RenderProgress(last_, report, now);
+      console_.out << changes;
+      for (const std::string& line : waits_.LinesDue(report, !changes.empty(), now)) {
+        console_.out << ProgressPrefix(report, now) << line << "\n";
+      }
     }
     console_.out << std::flush;
     last_ = report;
@@ -69,6 +75,7 @@ class LiveOutput {
   const Session& session_;
   const Console& console_;
   v1::OperationReport last_;
+  WaitAnnouncer waits_;
   uint64_t shown_ = 0;
   std::ptrdiff_t lines_ = 0;
 };

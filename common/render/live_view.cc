@@ -7,6 +7,7 @@
 #include "common/render/operation_views.h"
 #include "common/render/report_parts.h"
 #include "common/render/text.h"
+#include "common/render/wait_view.h"
 
 namespace jettyfleet {
 namespace {
@@ -100,6 +101,8 @@ std::string RenderLive(const v1::OperationReport& report, absl::Time now, bool c
                     HasEnded(report.state()) ? "no node was processed" : "finding the nodes that run an instance",
                     "\n");
   }
+  if (!report.waits().empty()) out += "\n";
+  for (const std::string& line : WaitLines(report.waits())) absl::StrAppend(&out, kIndent, line, "\n");
   for (const v1::NodeReport& node : report.nodes()) {
     const std::vector<std::string> lines = LastLines(node, kShownLines);
     if (!lines.empty()) absl::StrAppend(&out, "\n", kIndent, Harmless(node.node()), " prints:\n");
@@ -114,8 +117,12 @@ std::string RenderLive(const v1::OperationReport& report, absl::Time now, bool c
   return out;
 }
 
+std::string ProgressPrefix(const v1::OperationReport& report, absl::Time now) {
+  return absl::StrFormat("%8s  ", ElapsedText(report, now));
+}
+
 std::string RenderProgress(const v1::OperationReport& before, const v1::OperationReport& report, absl::Time now) {
-  const std::string time = absl::StrFormat("%8s  ", ElapsedText(report, now));
+  const std::string time = ProgressPrefix(report, now);
   std::string out;
   if (before.id().empty()) {
     absl::StrAppend(&out, time, OperationNoun(report.spec()), " ", Harmless(report.id()), ": ", WhatText(report.spec()),

@@ -74,6 +74,9 @@ std::string RenderBriefEvent(const v1::JournalRecord& event, bool with_cluster, 
 // The whole picture. `now` is for what is still running.
 std::string RenderLive(const v1::OperationReport& report, absl::Time now, bool colour);
 
+// Returns the beginning of a line of progress, which has the time since the operation began.
+std::string ProgressPrefix(const v1::OperationReport& report, absl::Time now);
+
 // What is new in `report` since `before` (empty for the first): one line per change of a node's step or of the state,
 // each with the time since the beginning. Empty when nothing that is shown has changed.
 std::string RenderProgress(const v1::OperationReport& before, const v1::OperationReport& report, absl::Time now);

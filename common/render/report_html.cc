@@ -6,6 +6,7 @@
 #include "common/render/operation_views.h"
 #include "common/render/real_traffic_view.h"
 #include "common/render/report_parts.h"
+#include "common/render/wait_view.h"
 
 namespace jettyfleet {
 namespace {
@@ -40,7 +41,7 @@ svg { display: block; width: 100%; min-width: 46rem; height: auto; }
 svg text { fill: var(--text); font: 12px system-ui, sans-serif; } svg .axis { fill: var(--faint); } svg .inside { font-size: 11px; }
 svg .grid { stroke: var(--line); stroke-width: .7; } svg .latency { fill: none; stroke: var(--text); stroke-width: 1.2; }
 .before { fill: var(--before); } .drains { fill: var(--drains); } .leaves { fill: var(--leaves); }
-.works { fill: var(--works); } .reboots { fill: var(--reboots); }
+.operation { fill: var(--before); stroke: var(--line); } .works { fill: var(--works); } .reboots { fill: var(--reboots); }
 .returns { fill: var(--returns); } .settles { fill: var(--settles); } .requests { fill: var(--requests); } .failures { fill: var(--bad); }
 pre { white-space: pre-wrap; overflow-wrap: anywhere; font-size: .85rem; margin: .3rem 0; }
 )css";
@@ -92,7 +93,8 @@ std::string ReportBody(const v1::OperationReport& report, absl::Time now) {
   const Cell state = StateCell(report.state());
   std::string out = absl::StrCat(
       "<h1>", HtmlText(WhatText(report.spec())), "</h1>\n<p class=\"verdict ", ToneClass(state.tone), "\">",
-      HtmlText(state.text), report.reason().empty() ? "" : ": ", HtmlText(ReasonText(report)), "</p>\n<dl>\n",
+      HtmlText(state.text), report.reason().empty() ? "" : ": ", HtmlText(ReasonText(report)), "</p>\n",
+      HtmlList(WaitLines(report.waits())), "<dl>\n",
       Entry("operation", absl::StrCat(OperationNoun(report.spec()), " ", report.id())),
       Entry("cluster", report.spec().cluster()), Entry("began", DateTimeText(report.began_at())),
       Entry(HasEnded(report.state()) ? "took" : "so far", ElapsedText(report, now)), Entry("by", report.spec().who()),

@@ -14,6 +14,7 @@
 #include "common/render/real_traffic_view.h"
 #include "common/render/report_parts.h"
 #include "common/render/text.h"
+#include "common/render/wait_view.h"
 
 namespace jettyfleet {
 namespace {
@@ -26,6 +27,7 @@ std::string Head(const v1::OperationReport& report, absl::Time now, bool colour)
     absl::StrAppend(&out, " WITHOUT A DRAIN (requests of real clients may have failed)");
   }
   if (!report.reason().empty()) absl::StrAppend(&out, ": ", Harmless(ReasonText(report)));
+  for (const std::string& line : WaitLines(report.waits())) absl::StrAppend(&out, "\n", kIndent, "now     ", line);
   absl::StrAppend(&out, "\n", kIndent, "began   ", DateTimeText(report.began_at()),
                   HasEnded(report.state()) ? ", took " : ", so far ", ElapsedText(report, now), "\n");
   absl::StrAppend(&out, kIndent, "by      ", report.spec().who().empty() ? "unknown" : Harmless(report.spec().who()));

@@ -12,6 +12,7 @@
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
 #include "common/render/text.h"
+#include "common/render/wait_view.h"
 #include "common/unit_failure.h"
 
 namespace jettyfleet {
@@ -328,6 +329,7 @@ std::string RenderCluster(const v1::ClusterStatus& cluster, const std::string& c
     absl::StrAppend(&out, "\n", kIndent, "running: ", Harmless(cluster.running_operation()),
                     "; follow it with: ", Harmless(FollowCommand(cluster.cluster(), cluster.running_operation())),
                     "\n");
+    for (const std::string& line : WaitLines(cluster.waits())) absl::StrAppend(&out, kIndent, kIndent, line, "\n");
   } else if (heard && !Troubles(cluster).empty()) {
     absl::StrAppend(&out, "\n", kIndent, "causes and remedies: jettyfleet check ", Harmless(cluster.cluster()), "\n");
   }

@@ -70,6 +70,7 @@ class Drawing {
       : report_(report),
         from_(FromProto(report.began_at())),
         to_(std::max(from_ + absl::Seconds(1), report.has_ended_at() ? FromProto(report.ended_at()) : now)) {
+    AddOperation();
     AddNodes();
     AddRequests();
     AddLatency();
@@ -99,6 +100,17 @@ class Drawing {
                           anchor, style, HtmlText(text));
   }
 
+  // This row also covers the time in which no node is worked on, such as a bake time or a pause.
+  void AddOperation() {
+    if (report_.seconds().spans().empty()) return;
+    Text(kLeft - 8, y_ + kRow / 2 + 4, "end", OperationNoun(report_.spec()));
+    for (const v1::StepSpan& span : report_.seconds().spans()) {
+      const Phase phase = {"operation", span.step().c_str()};
+      AddPhase(&phase, FromProto(span.from()), FromProto(span.to()));
+    }
+    y_ += kRow;
+  }
+
   // From the beginning of a step to that of the next; neighbours of one phase are one.
   void AddNodes() {
     for (const v1::NodeReport& node : report_.nodes()) {
@@ -124,7 +136,7 @@ class Drawing {
     absl::StrAppendFormat(&body_,
                           "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" class=\"%s\"><title>%s, "
                           "%s</title></rect>\n",
-                          X(since), y_ + 3, std::max(1.0, width), kRow - 6, phase->style, phase->name,
+                          X(since), y_ + 3, std::max(1.0, width), kRow - 6, phase->style, HtmlText(phase->name),
                           SpanText(until - since));
     const double needed = static_cast<double>(absl::string_view(phase->name).size()) * kLetter + 6;
     if (width > needed) Text((X(since) + X(until)) / 2, y_ + kRow / 2 + 4, "middle", phase->name, "inside");

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,16 @@ struct ProbeUser {
   uint64_t requests = 0;
 };
 
+// Says for which node the comparison of real traffic needs more requests.
+struct AwaitedRealTraffic {
+  std::string node;
+  // The node looks worse than the others, and more requests have to show whether it is.
+  bool is_suspect = false;
+  // The node has had `requests` of the `needed` ones. Both are 0 for a suspect node.
+  uint64_t requests = 0;
+  uint64_t needed = 0;
+};
+
 struct TrafficView {
   bool running = false;  // any requests are being sent
   TrafficWindows windows;
@@ -32,10 +43,12 @@ struct TrafficView {
   // What real clients got, by the same windows; empty: no load balancer counts.
   std::map<std::string, v1::ClientsReport> clients;
   std::vector<ProbeUser> users;
+  // This has the users of the other applications' probes, by resource.
+  std::map<std::string, std::vector<ProbeUser>> other_users;
   // These compare each node that a rollout has updated with the old release, in the order of the updates.
   std::vector<v1::RealTrafficReport> real_traffic;
-  // This says what the comparison still waits for, such as more requests. It is empty if waiting would not help.
-  std::string real_traffic_awaits;
+  // This is empty if waiting would not help the comparison.
+  std::optional<AwaitedRealTraffic> real_traffic_awaits;
 };
 
 }  // namespace jettyfleet

@@ -46,6 +46,11 @@ absl::Status NoteEnded(const v1::JournalRecord& record, ActBook* book) {
 
 }  // namespace
 
+absl::Time IssuedAction::ReplyDeadline() const {
+  const absl::Time begins = action.has_not_after() ? FromProto(action.not_after()) : issued_at;
+  return begins + FromProto(action.timeout()) + kAnswerGrace;
+}
+
 bool ActBook::AwaitsAnswer() const {
   return std::any_of(actions.begin(), actions.end(), [](const IssuedAction& action) { return !action.ended; });
 }

@@ -32,6 +32,9 @@ struct IssuedAction {
   // Of a visit that came to nothing: what takes the node out is asked for anew.
   bool of_past_visit = false;
 
+  // Returns when to give up on the agent's reply: the action's latest start, plus its timeout and a grace period. An
+  // undo has no latest start and counts from when it was sent, which is safe because it may be repeated.
+  absl::Time ReplyDeadline() const;
   bool only_looks() const {
     return action.has_look_at_fault_means() || action.has_look_at_leftovers() || action.has_predict_transition() ||
            action.has_stage_archive() || action.has_plan_task() || action.has_run_smoke_test();

@@ -113,7 +113,10 @@ DrainProgress DrainServers(const LbDrain& drain, const DrainTime& time, absl::Du
   reach->WakeAt(began + time.least);
   reach->WakeAt(began + timeout);
   const bool is_over = progress.load.IsOver(reach->now - began) || reach->now >= began + timeout;
-  progress.result.Merge(StepResult::DoneIf(is_over, "clients to leave the drained servers"));
+  progress.result.Merge(
+      is_over
+          ? StepResult::Done()
+          : StepResult::Waiting(absl::StrCat("clients to leave (", progress.load.Text(), ")")).Until(began + timeout));
   return progress;
 }
 
@@ -127,7 +130,8 @@ StepResult AwaitConnections(const LbDrain& drain, const DrainedLoad& load, absl:
   const absl::Time deadline =
       ClientGracePeriodStart(drain, v1::LbServerFact::ADMIN_STATE_MAINT, since, reach->book) + timeout;
   reach->WakeAt(deadline);
-  return StepResult::DoneIf(reach->now >= deadline, "open connections to end");
+  return StepResult::DoneIf(reach->now >= deadline, absl::StrCat("open connections to end (", load.Text(), ")"))
+      .Until(deadline);
 }
 
 StepResult CloseKeptConnections(const LbDrain& drain, Reach* reach) {

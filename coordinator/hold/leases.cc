@@ -276,11 +276,13 @@ StepResult PursueUndo(const Lease& lease, bool until_checked, Reach* reach) {
     case LeaseState::kWaiting:
       reach->WakeAt(NextUndoAt(lease));
       reach->WakeAt(TidiedUntil(lease, reach->book));
-      return StepResult::Waiting("a pending change to be undone");
+      return StepResult::Waiting(absl::StrCat("lease ", lease.id, " to be ended"))
+          .Until(TidiedUntil(lease, reach->book));
     case LeaseState::kNeedsLook:
       reach->WakeAt(TidiedUntil(lease, reach->book));
       reach->Ask(*Undoer(lease, reach->view), FactFor(lease), kLbPoll, absl::InfiniteFuture());
-      return StepResult::Waiting("an observation of a lease");
+      return StepResult::Waiting(absl::StrCat("lease ", lease.id, " to be ended"))
+          .Until(TidiedUntil(lease, reach->book));
     case LeaseState::kNeedsUndo:
       break;
   }

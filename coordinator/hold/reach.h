@@ -58,6 +58,8 @@ struct Decision {
   std::vector<TrafficCommand> traffic;
   // Decide again then at the latest, even if nothing changed.
   std::optional<absl::Time> wake_at;
+  // These say what the operation is waiting for. They are complete only in a decision without records.
+  std::vector<v1::Wait> waits;
   // The trace explains the decision in the debug log.
   std::vector<TraceEntry> trace;
   // Each entry describes a bug in the engine. The coordinator logs it, and tests fail on it.

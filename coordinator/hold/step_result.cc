@@ -1,11 +1,36 @@
 #include "coordinator/hold/step_result.h"
 
+#include <algorithm>
+
 namespace jettyfleet {
 
 StepResult StepResult::Failed(v1::ResultCode code, std::string reason) {
   StepResult result(State::kFailed, "", std::move(reason));
   result.code_ = code;
   return result;
+}
+
+StepResult StepResult::Watching(absl::string_view what) {
+  StepResult result = Waiting(what);
+  result.wait_.verb = "watching";
+  return result;
+}
+
+StepResult StepResult::Until(absl::Time deadline) && {
+  wait_.until = std::min(wait_.until, deadline);
+  return std::move(*this);
+}
+
+StepResult StepResult::WithProgress(uint64_t done, uint64_t needed, absl::string_view unit) && {
+  wait_.done = static_cast<uint32_t>(std::min(done, needed));
+  wait_.needed = static_cast<uint32_t>(needed);
+  wait_.unit = unit;
+  return std::move(*this);
+}
+
+StepResult StepResult::OnNode(const std::string& node) && {
+  wait_.node = node;
+  return std::move(*this);
 }
 
 StepResult StepResult::Move(std::vector<v1::StepEntered> moves) {

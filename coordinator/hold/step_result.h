@@ -2,16 +2,30 @@
 #ifndef JETTYFLEET_COORDINATOR_HOLD_STEP_RESULT_H_
 #define JETTYFLEET_COORDINATOR_HOLD_STEP_RESULT_H_
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "absl/time/time.h"
 #include "proto/journal.pb.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {
+
+// Holds what operators are told about a waiting step, apart from what it waits for.
+struct WaitDetails {
+  absl::string_view verb = "waiting for";
+  // This names the node that a step of the whole operation waits for, if there is one.
+  std::string node;
+  // These three give the progress, such as 120 of 200 "requests". `needed` is 0 if nothing is counted.
+  uint32_t done = 0;
+  uint32_t needed = 0;
+  absl::string_view unit;
+  absl::Time until = absl::InfiniteFuture();
+};
 
 class [[nodiscard]] StepResult {
  public:
@@ -34,14 +48,25 @@ class [[nodiscard]] StepResult {
 
   // Returns a result that says that the work is finished. The journal stores `remark` with the node's next transition.
   static StepResult Done(std::string remark = "") { return {State::kDone, "", std::move(remark)}; }
-  // The texts of Waiting and Recorded are for the debug log. They must be literals, because they are not copied.
-  static StepResult Waiting(absl::string_view for_what) { return {State::kWaiting, for_what, ""}; }
+  // Operators read `for_what` after the words "waiting for", as in "the instance to stop".
+  static StepResult Waiting(absl::string_view for_what) { return {State::kWaiting, "", std::string(for_what)}; }
+  // Does the same as Waiting for a step that observes on purpose. Operators read `what` after the word "watching".
+  static StepResult Watching(absl::string_view what);
+  // The text is for the debug log. It must be a literal, because it is not copied.
   static StepResult Recorded(absl::string_view what) { return {State::kRecorded, what, ""}; }
   static StepResult DoneIf(bool done, absl::string_view waits_for) { return done ? Done() : Waiting(waits_for); }
   static StepResult Failed(v1::ResultCode code, std::string reason);
   static StepResult Move(std::vector<v1::StepEntered> moves);
   static StepResult EndNode(v1::NodeReport report);
   static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
+
+  // These three add details to a result that is Waiting. They have no effect on any other.
+
+  // Says that the wait ends by `deadline`, one way or the other. The earliest of several deadlines counts.
+  StepResult Until(absl::Time deadline) &&;
+  // `unit` must be a literal.
+  StepResult WithProgress(uint64_t done, uint64_t needed, absl::string_view unit) &&;
+  StepResult OnNode(const std::string& node) &&;
 
   State state() const { return state_; }
   bool done() const { return state_ == State::kDone; }
@@ -53,6 +78,7 @@ class [[nodiscard]] StepResult {
   // Returns the remark of Done, the text of Waiting or Recorded, or the reason of Failed.
   absl::string_view text() const { return literal_.empty() ? absl::string_view(text_) : literal_; }
   v1::ResultCode code() const { return code_; }
+  const WaitDetails& wait() const { return wait_; }
   const std::vector<v1::StepEntered>& moves() const { return moves_; }
   // Returns the node's report. It may be called only if state() is kEndNode.
   const v1::NodeReport& report() const { return *report_; }
@@ -69,6 +95,7 @@ class [[nodiscard]] StepResult {
   absl::string_view literal_;
   std::string text_;
   v1::ResultCode code_ = v1::RESULT_CODE_UNSPECIFIED;
+  WaitDetails wait_;
   std::vector<v1::StepEntered> moves_;
   std::shared_ptr<const v1::NodeReport> report_;
 };

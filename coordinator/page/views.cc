@@ -14,6 +14,7 @@
 #include "common/render/fleet_views.h"
 #include "common/render/html.h"
 #include "common/render/operation_views.h"
+#include "common/render/wait_view.h"
 
 namespace jettyfleet {
 namespace {
@@ -196,7 +197,8 @@ PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsR
                    ToneClass(quorum.tone), "\">", HtmlText(quorum.text), "</dd>");
   if (!cluster.running_operation().empty()) {
     absl::StrAppend(&content, "<dt>", cluster.operation_paused() ? "paused" : "running", "</dt><dd>",
-                    HtmlLink(OperationCell(cluster.running_operation())), "</dd>");
+                    HtmlLink(OperationCell(cluster.running_operation())), HtmlList(WaitLines(cluster.waits())),
+                    "</dd>");
   }
   absl::StrAppend(
       &content, "</dl>\n",

@@ -71,5 +71,20 @@ TEST(CheckBeforeUndrain, HoldsBackTheClientsOfEveryApplication) {
   }
 }
 
+TEST(CheckBeforeUndrain, AFailedCheckLeavesItsNodeOutOfRotation) {
+  const auto fail = [](const NodeRun&, StepContext*) {
+    return StepResult::Failed(v1::RESULT_CODE_SMOKE_TEST_FAILED, "the added check has failed");
+  };
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .decide = WithCheck(fail)});
+  world.spec().mutable_rollout()->set_on_failure(v1::ON_FAILURE_PAUSE);
+  world.Run();
+  EXPECT_THAT(TimesUntilFirstReturn(world), IsEmpty());
+  const auto end = absl::c_find_if(world.history().events(),
+                                   [](const HistoryEvent& event) { return event.record.has_operation_ended(); });
+  ASSERT_NE(end, world.history().events().end());
+  EXPECT_EQ(end->record.operation_ended().code(), v1::RESULT_CODE_SMOKE_TEST_FAILED);
+  EXPECT_THAT(end->record.operation_ended().kept_out(), testing::ElementsAre("node-01"));
+}
+
 }  // namespace
 }  // namespace jettyfleet

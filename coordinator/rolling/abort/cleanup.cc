@@ -217,9 +217,9 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
       context->Ask(*host, Reach::Fact::kUnits, kClusterPoll);
     }
     PollRecovery(run, context);
-    return StepResult::Waiting("the node to report whether its task has started");
+    return StepResult::Waiting("the node to report whether its task has started").Until(plan.wait_until);
   }
-  RETURN_UNLESS_DONE(AwaitInstanceAndClearFaultFailures(run, plan, undo.done(), context));
+  RETURN_UNLESS_DONE(AwaitInstanceAndClearFaultFailures(run, plan, undo.done(), context).Until(plan.wait_until));
   if (!plan.stays_out && context->now < plan.wait_until && DoesNodeServeAgain(run, *context)) {
     RETURN_UNLESS_DONE(FinishSmokeTests(run, context));
   }

@@ -43,7 +43,7 @@ StepResult AwaitFinalAlerts(StepContext* context) {
   }
   const absl::Time deadline = end + FromProto(operation.spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("Prometheus to answer the final alert query");
+  if (context->now < deadline) return StepResult::Waiting("Prometheus to answer the final alert query").Until(deadline);
   if (operation.alerts_unwatched.has_value()) return StepResult::Done();
   return context->RecordAlertsUnwatched("Prometheus did not answer the final alert query");
 }
@@ -81,7 +81,8 @@ StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* c
   if (why.empty()) return StepResult::Done();
   const absl::Time deadline = since + AlertSilenceTimeout(context->op);
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("a response from Prometheus");
+  if (context->now < deadline)
+    return StepResult::Waiting(absl::StrCat("a response from Prometheus (", why, ")")).Until(deadline);
   return StepResult::Failed(v1::RESULT_CODE_ALERTS_UNKNOWN,
                             absl::StrCat("gate closed for ", run.node, ": ", why, DespiteAlertsHint(context->op)));
 }

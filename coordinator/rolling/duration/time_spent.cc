@@ -16,6 +16,12 @@ namespace {
 // Where spans overlap, the one in the later layer counts.
 enum class SpanLayer { kOperation, kExtendedBake, kPause, kBake, kNodeState, kWithinState };
 
+struct TimedSpan {
+  TimedStep step;
+  absl::Time from;
+  absl::Time to;
+};
+
 class StepTimeline {
  public:
   StepTimeline(absl::Time begin, absl::Time end) : begin_(begin), end_(end) {}
@@ -30,21 +36,23 @@ class StepTimeline {
     edges_[to].closing.emplace_back(layer, step);
   }
 
-  std::map<TimedStep, absl::Duration> Totals() const {
-    std::map<TimedStep, absl::Duration> totals;
+  // Returns the steps that count, in their order. Neighbouring spans of one step are joined.
+  std::vector<TimedSpan> Spans() const {
+    std::vector<TimedSpan> spans;
     std::multiset<Label> open;
     absl::Time previous = begin_;
     for (const auto& [at, edge] : edges_) {
       if (!open.empty()) {
         // Nodes that are out together wait for the one that is in the earliest step.
         const Label& counted = *open.lower_bound({open.rbegin()->first, TimedStep::kPreparation});
-        totals[counted.second] += at - previous;
+        if (spans.empty() || spans.back().step != counted.second) spans.push_back({counted.second, previous, at});
+        spans.back().to = at;
       }
       for (const Label& label : edge.closing) open.erase(open.find(label));
       open.insert(edge.opening.begin(), edge.opening.end());
       previous = at;
     }
-    return totals;
+    return spans;
   }
 
  private:
@@ -118,9 +126,9 @@ std::optional<TimedStep> TimedStepOfAction(const v1::Action& action) {
   return std::nullopt;
 }
 
-void AddBakesAndPauses(const Operation& operation, StepTimeline* timeline) {
+void AddBakesAndPauses(const Operation& operation, absl::Time ended_at, StepTimeline* timeline) {
   for (const auto& [from, to] : operation.past_pauses) timeline->Add(SpanLayer::kPause, TimedStep::kPause, from, to);
-  absl::Time end = operation.is_stopped() ? operation.stop_at : operation.ended_at;
+  absl::Time end = operation.is_stopped() ? operation.stop_at : ended_at;
   if (operation.audit_began_at != absl::InfinitePast()) end = std::min(end, operation.audit_began_at);
   if (!operation.paused_by.empty()) timeline->Add(SpanLayer::kPause, TimedStep::kPause, operation.paused_at, end);
   const absl::Duration bake = FromProto(operation.spec.rollout().bake());
@@ -179,15 +187,12 @@ std::pair<const char*, v1::TimeSpent::Party> NameAndPartyOf(TimedStep step) {
   return {"completion", Spent::PARTY_JETTYFLEET};
 }
 
-}  // namespace
-
-std::map<TimedStep, absl::Duration> TimeByStep(const Operation& operation) {
-  if (!operation.end.has_value()) return {};
-  StepTimeline timeline(operation.began_at, operation.ended_at);
-  const absl::Time nodes_done_at = operation.visits.empty() ? operation.ended_at : operation.visits.back().ended_at;
+std::vector<TimedSpan> SpansUntil(const Operation& operation, absl::Time ended_at) {
+  StepTimeline timeline(operation.began_at, ended_at);
+  const absl::Time nodes_done_at = operation.visits.empty() ? ended_at : operation.visits.back().ended_at;
   timeline.Add(SpanLayer::kOperation, TimedStep::kPreparation, operation.began_at, nodes_done_at);
-  timeline.Add(SpanLayer::kOperation, TimedStep::kCompletion, nodes_done_at, operation.ended_at);
-  AddBakesAndPauses(operation, &timeline);
+  timeline.Add(SpanLayer::kOperation, TimedStep::kCompletion, nodes_done_at, ended_at);
+  AddBakesAndPauses(operation, ended_at, &timeline);
   for (const NodeVisit& visit : operation.visits) {
     AddNodeStates(operation, visit, &timeline);
     if (!visit.HasReached(v1::NODE_STEP_HAD_TRAFFIC)) continue;
@@ -200,7 +205,27 @@ std::map<TimedStep, absl::Duration> TimeByStep(const Operation& operation) {
     const std::optional<TimedStep> step = TimedStepOfAction(action.action);
     if (step.has_value()) timeline.Add(SpanLayer::kWithinState, *step, action.issued_at, action.ended_at);
   }
-  return timeline.Totals();
+  return timeline.Spans();
+}
+
+}  // namespace
+
+std::map<TimedStep, absl::Duration> TimeByStep(const Operation& operation) {
+  std::map<TimedStep, absl::Duration> totals;
+  if (!operation.end.has_value()) return totals;
+  for (const TimedSpan& span : SpansUntil(operation, operation.ended_at)) totals[span.step] += span.to - span.from;
+  return totals;
+}
+
+std::vector<v1::StepSpan> StepSpans(const Operation& operation, absl::Time now) {
+  std::vector<v1::StepSpan> entries;
+  for (const TimedSpan& span : SpansUntil(operation, operation.end.has_value() ? operation.ended_at : now)) {
+    v1::StepSpan& entry = entries.emplace_back();
+    entry.set_step(NameAndPartyOf(span.step).first);
+    *entry.mutable_from() = ToProto(span.from);
+    *entry.mutable_to() = ToProto(span.to);
+  }
+  return entries;
 }
 
 std::vector<v1::TimeSpent> ReportTimeSpent(const Operation& operation) {

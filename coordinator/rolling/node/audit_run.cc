@@ -123,7 +123,7 @@ StepResult CollectFindings(const NodeRun& first, const std::string& name, absl::
     if (finding.verdict() != v1::AuditFinding::VERDICT_PASSED) survey.repeat_on.insert(finding.node());
   }
   RETURN_UNLESS_DONE(RequestLeftoverLists(survey, context));
-  return StepResult::Waiting("the audit's checks to pass");
+  return StepResult::Waiting(absl::StrCat("the audit's check ", worst->id(), " to pass")).Until(deadline);
 }
 
 std::string DescribeFinding(const v1::AuditFinding& finding) {

@@ -79,7 +79,7 @@ StepResult AwaitOpenGate(const NodeRun& run, GateScope scope, absl::Time since, 
   if (is_refused || context->now >= deadline)
     return GateClosedFailure(run, MainProblem(problems).code, Describe(problems));
   context->WakeAt(deadline);
-  return StepResult::Waiting("the gate to open");
+  return StepResult::Waiting(absl::StrCat("the safety checks to pass (", Describe(problems), ")")).Until(deadline);
 }
 
 StepResult GateClosedFailure(const NodeRun& run, v1::ResultCode code, const std::string& why) {

@@ -98,7 +98,7 @@ StepResult AwaitRequests(const NodeRun& run, const Application& application, abs
   if (context->now < deadline) {
     // The probe's users have moved to the other nodes, and may be bound to them by a cookie or a connection.
     if (context->now >= since + kGatePoll) context->Traffic(TrafficCommand::kNewVisitors);
-    return StepResult::Waiting("the node to get requests again");
+    return StepResult::Waiting("the node to get requests again").Until(deadline);
   }
   if (context->op.policy.tolerates_timeouts) return StepResult::Done();
   if (!arrivals.has_value()) {
@@ -136,7 +136,8 @@ StepResult RecordTrafficBeforeLeaving(const NodeRun& run, StepContext* context) 
       return RecordTrafficMilestone(run, application, v1::NODE_STEP_HAD_TRAFFIC, context);
     }
     all.Merge(StepResult::DoneIf(context->now >= since + kWatchBeforeLeaving,
-                                 "the node to report whether it receives requests"));
+                                 "the node to report whether it receives requests")
+                  .Until(since + kWatchBeforeLeaving));
   }
   return all;
 }

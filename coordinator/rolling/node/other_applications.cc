@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/node/return_wait.h"
@@ -114,8 +115,8 @@ StepResult AwaitOtherApplicationsStop(const NodeRun& run, absl::Time since, Step
     }
   }
   all.Merge(RecordMovesOfUndescribedResources(run, context));
-  all.Merge(StepResult::DoneIf(StillThere(context->op, context->view, run).empty(),
-                               "the remaining resources to leave the node"));
+  const std::string remaining = StillThere(context->op, context->view, run);
+  all.Merge(StepResult::DoneIf(remaining.empty(), absl::StrCat(remaining, " to leave the node")));
   return all;
 }
 

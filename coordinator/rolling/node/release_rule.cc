@@ -49,7 +49,8 @@ StepResult CibWriteFailure(std::string why) {
 StepResult AwaitWriteVisibleInCib(const IssuedAction& write, StepContext* context) {
   const absl::Time deadline = std::max(write.ended_at, context->op.resumed_at) + kMarkPatience;
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the CIB to show the allowed and installed releases");
+  if (context->now < deadline)
+    return StepResult::Waiting("the CIB to show the allowed and installed releases").Until(deadline);
   const std::string& mark = write.action.mark_releases().mark();
   if (FindReleaseRule(*context->dc, mark) == nullptr) return CibWriteFailure(DescribeMissingReleaseRule(mark));
   return CibWriteFailure(absl::StrCat(mark, " in the CIB differs from what the agent on ", write.host,

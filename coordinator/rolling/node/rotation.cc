@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 #include "common/haproxy/server_state.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
@@ -127,7 +128,8 @@ StepResult AwaitServersUp(const NodeRun& run, const Application& application, co
     context->WakeAt(since);
     context->Ask(*server.lb, Reach::Fact::kLbServers, kLbPoll / 2, std::min(context->now, since));
     if (server.lb->fresh.lb_servers < since || TakesTraffic(*server.fact) != v1::ANSWER_YES) {
-      return StepResult::Waiting("a load balancer to report the server up");
+      return StepResult::Waiting(
+          absl::StrCat(server.host, " to report the server up (it is ", StateWords(*server.fact), ")"));
     }
   }
   return StepResult::Done();

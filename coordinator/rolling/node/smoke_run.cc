@@ -48,7 +48,8 @@ StepResult RunSmokeTest(const NodeRun& run, const Application& application, Step
   const Clearance clearance = ClearanceOf(operation, context->view.description, run.node, resource,
                                           is_healthy ? v1::ANSWER_YES : v1::ANSWER_UNSPECIFIED);
   if (clearance.missing == Clearance::Missing::kNothing) return SmokeTestFailure(run, application, clearance);
-  if (clearance.missing == Clearance::Missing::kHealth) return StepResult::Waiting("the health check");
+  if (clearance.missing == Clearance::Missing::kHealth)
+    return StepResult::Waiting(absl::StrCat(resource, " to pass its health check"));
   if (clearance.missing != Clearance::Missing::kTest) return StepResult::Waiting("the smoke test's result");
   if (context->now < clearance.test_at) {
     context->WakeAt(clearance.test_at);

@@ -63,7 +63,8 @@ StepResult FetchTaskPlan(const std::string& node, absl::Time since, StepContext*
                                   : absl::StrCat("the agent of node ", node, " is not connected"));
   }
   context->WakeAt(deadline);
-  if (!is_connected || (last != nullptr && !last->ended)) return StepResult::Waiting("the task's plan");
+  if (!is_connected || (last != nullptr && !last->ended))
+    return StepResult::Waiting("the task to say what it would do").OnNode(node).Until(deadline);
   v1::Action action;
   action.mutable_plan_task()->set_task(task.name());
   action.mutable_plan_task()->set_reboot(task.reboot());

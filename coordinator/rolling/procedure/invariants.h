@@ -1,5 +1,5 @@
 // Checks that every action of a decision has a journal record, and that disruptive ones are sent only under the
-// cluster's lock and never after the operation was stopped.
+// cluster's lock and never after the operation was stopped. A decision that does nothing has to say what it waits for.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_INVARIANTS_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_PROCEDURE_INVARIANTS_H_
 

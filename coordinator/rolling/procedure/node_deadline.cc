@@ -41,15 +41,20 @@ LeaseExpiry FirstLeaseExpiry(const NodeRun& run, const StepContext& context) {
 
 }  // namespace
 
+absl::Time NodeDeadlineAt(const NodeRun& run, const StepDeadline* deadline, const StepContext& context) {
+  const absl::Time step_end = deadline == nullptr ? absl::InfiniteFuture() : deadline->at(run, context);
+  return deadline != nullptr && deadline->outlasts_leases ? step_end
+                                                          : std::min(step_end, FirstLeaseExpiry(run, context).at);
+}
+
 StepResult CheckNodeDeadline(const NodeRun& run, const StepDeadline* deadline, StepContext* context) {
-  const absl::Time step_end = deadline == nullptr ? absl::InfiniteFuture() : deadline->at(run, *context);
-  const bool outlasts_leases = deadline != nullptr && deadline->outlasts_leases;
-  const LeaseExpiry lease = outlasts_leases ? LeaseExpiry() : FirstLeaseExpiry(run, *context);
-  const absl::Time end = std::min(step_end, lease.at);
+  const absl::Time end = NodeDeadlineAt(run, deadline, *context);
   context->WakeAt(end);
   if (context->now < end) return StepResult::Done();
-  const std::string why = lease.at < step_end ? absl::StrCat("lease ", lease.lease_id, " was about to expire")
-                                              : deadline->explain(run, *context);
+  const bool is_step_overdue = deadline != nullptr && deadline->at(run, *context) == end;
+  const std::string why =
+      is_step_overdue ? deadline->explain(run, *context)
+                      : absl::StrCat("lease ", FirstLeaseExpiry(run, *context).lease_id, " was about to expire");
   return StepResult::Failed(v1::RESULT_CODE_DEADLINE_MISSED, absl::StrCat("node ", run.node, ": ", why));
 }
 

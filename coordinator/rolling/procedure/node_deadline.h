@@ -7,6 +7,9 @@
 
 namespace jettyfleet {
 
+// Returns the time from which CheckNodeDeadline fails, or InfiniteFuture.
+absl::Time NodeDeadlineAt(const NodeRun& run, const StepDeadline* deadline, const StepContext& context);
+
 // Fails if the node has missed `deadline`, which may be null, or if an eviction or drain that it still needs is about
 // to expire.
 StepResult CheckNodeDeadline(const NodeRun& run, const StepDeadline* deadline, StepContext* context);

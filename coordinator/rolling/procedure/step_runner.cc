@@ -23,6 +23,19 @@
 namespace jettyfleet {
 namespace {
 
+bool IsPausedBetweenNodes(const Operation& operation) {
+  return !operation.paused_by.empty() && operation.Current() == nullptr;
+}
+
+// Returns when the last unanswered action is given up, or InfiniteFuture if there is none.
+absl::Time LastReplyDeadline(const Operation& operation) {
+  absl::Time last = absl::InfinitePast();
+  for (const IssuedAction& action : operation.actions) {
+    if (!action.ended) last = std::max(last, action.ReplyDeadline());
+  }
+  return last == absl::InfinitePast() ? absl::InfiniteFuture() : last;
+}
+
 bool ReturnsAnyServer(const Decision& decision) {
   return absl::c_any_of(decision.actions,
                         [](const SendAction& send) { return send.undo && send.action.has_set_lb_server(); });
@@ -127,7 +140,8 @@ void StepRunner::EndOperation() {
   if (!GiveLockBack(context_, &lock_remark)) {
     ApplyStepResult(
         /*node=*/"", "lock",
-        decision_is_over() ? StepResult::Recorded("the release of the lock") : StepResult::Waiting("its release"));
+        decision_is_over() ? StepResult::Recorded("the release of the lock")
+                           : StepResult::Waiting("the cluster's lock to be released"));
     return;
   }
   const v1::OperationEnded end = BuildOperationEnd(context_->op, context_->view, context_->input.traffic, lock_remark);
@@ -147,6 +161,7 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
       return true;
     case StepResult::State::kWaiting:
       decision.trace.push_back({node, step_name, "waits for", std::string(result.text())});
+      ReportWait(node, step_name, result);
       break;
     case StepResult::State::kRecorded:
       decision.trace.push_back({node, step_name, "records", std::string(result.text())});
@@ -166,6 +181,27 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
       break;
   }
   return false;
+}
+
+void StepRunner::ReportWait(const std::string& node, absl::string_view step_name, const StepResult& result) {
+  const WaitDetails& details = result.wait();
+  v1::Wait& wait = context_->decision_.waits.emplace_back();
+  wait.set_node(node.empty() ? details.node : node);
+  wait.set_step(std::string(step_name));
+  wait.set_reason(absl::StrCat(details.verb, " ", result.text()));
+  wait.set_done(details.done);
+  wait.set_needed(details.needed);
+  wait.set_unit(std::string(details.needed > 0 ? details.unit : ""));
+  absl::Time until = details.until;
+  const NodeRun* const run = FindActiveNodeRun(context_->op, node);
+  if (run != nullptr && run->step >= v1::NODE_STEP_DRAIN && !context_->op.is_stopped()) {
+    until = std::min(until, NodeDeadlineAt(*run, CurrentDeadline(*run), *context_));
+  }
+  // A step without a deadline is waiting for an agent's answer, which has a limit of its own.
+  if (until == absl::InfiniteFuture() && !IsPausedBetweenNodes(context_->op)) until = LastReplyDeadline(context_->op);
+  if (until == absl::InfiniteFuture()) return;
+  *wait.mutable_time_left() =
+      ToProto(absl::Ceil(std::max(until - context_->now, absl::ZeroDuration()), absl::Seconds(1)));
 }
 
 const NodeSteps& StepRunner::StepsFor(const NodeRun& run) const {

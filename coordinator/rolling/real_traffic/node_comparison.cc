@@ -146,10 +146,15 @@ bool NodeComparison::IsSuspect() const {
 }
 
 bool NodeComparison::HasEnoughRequests() const {
+  return Requests() >= RequestsNeeded() && busy_intervals_ > kIntervalsOfLostSessions;
+}
+
+uint64_t NodeComparison::Requests() const { return static_cast<uint64_t>(std::max(0.0, after_.requests)); }
+
+uint64_t NodeComparison::RequestsNeeded() const {
   const RealTraffic& past = before_.site;
   const bool are_errors_usual = past.status_4xx + past.status_5xx > kUsualErrorShare * past.requests;
-  return after_.requests >= (are_errors_usual ? 2 : 1) * kEnoughRealRequests &&
-         busy_intervals_ > kIntervalsOfLostSessions;
+  return static_cast<uint64_t>((are_errors_usual ? 2 : 1) * kEnoughRealRequests);
 }
 
 bool NodeComparison::MayBeJudgedWithin(absl::Duration time) const {

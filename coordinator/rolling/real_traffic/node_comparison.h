@@ -2,6 +2,7 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_NODE_COMPARISON_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_NODE_COMPARISON_H_
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -62,6 +63,9 @@ class NodeComparison {
   // Returns true if there is considerable evidence against the node.
   bool IsDoubtful() const { return !DescribeDoubt().empty(); }
   bool HasEnoughRequests() const;
+  // These return how many real requests the node has had since its update, and how many are enough.
+  uint64_t Requests() const;
+  uint64_t RequestsNeeded() const;
   // Returns false if the node gets so few requests that it could not be judged within `time`.
   bool MayBeJudgedWithin(absl::Duration time) const;
   v1::RealTrafficReport Report() const;

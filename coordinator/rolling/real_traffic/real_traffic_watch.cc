@@ -78,11 +78,12 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
     traffic->real_traffic.push_back(has_counts ? comparison.Report() : ReportWithoutCounts(comparison.node()));
   }
 
-  traffic->real_traffic_awaits.clear();
+  traffic->real_traffic_awaits.reset();
   const bool bakes = FromProto(operation.spec.rollout().bake()) > absl::ZeroDuration();
   if (bakes && operation.Current() == nullptr && operation.visits.size() > baked_nodes_) {
     if (are_statuses_counted) traffic->real_traffic_awaits = WhatToWaitFor(operation);
-    if (traffic->real_traffic_awaits.empty() && now >= WatchedUntil(operation)) baked_nodes_ = operation.visits.size();
+    if (!traffic->real_traffic_awaits.has_value() && now >= WatchedUntil(operation))
+      baked_nodes_ = operation.visits.size();
   }
 
   const auto clients = traffic->clients.find("");
@@ -177,19 +178,20 @@ void RealTrafficWatch::Count(const Operation& operation, const TrafficInterval& 
   if (was_compared && kind != Peers::kUpdatedNodes) ++compared_intervals_;
 }
 
-std::string RealTrafficWatch::WhatToWaitFor(const Operation& operation) const {
+std::optional<AwaitedRealTraffic> RealTrafficWatch::WhatToWaitFor(const Operation& operation) const {
   for (const NodeComparison& comparison : comparisons_) {
     const bool is_latest = IsInLatestGroup(operation, comparison.node());
     if (is_latest ? comparison.IsSuspect() : comparison.IsDoubtful()) {
-      return absl::StrCat("more real requests to ", comparison.node(), ", which looks worse than the other nodes");
+      return AwaitedRealTraffic{.node = comparison.node(), .is_suspect = true};
     }
     const bool is_first = is_latest && IsInLatestGroup(operation, comparisons_.front().node());
     if (is_first && !comparison.HasEnoughRequests() && HasSiteEnoughTraffic() &&
         comparison.MayBeJudgedWithin(kLongerForRealTraffic)) {
-      return absl::StrCat("enough real requests to evaluate ", comparison.node());
+      return AwaitedRealTraffic{
+          .node = comparison.node(), .requests = comparison.Requests(), .needed = comparison.RequestsNeeded()};
     }
   }
-  return "";
+  return std::nullopt;
 }
 
 bool RealTrafficWatch::HasSiteEnoughTraffic() const {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,7 +32,7 @@ class RealTrafficWatch {
   void AddReturnedNodes(const Operation& operation, const ClusterView& view);
   void NoteSlowness(const TrafficInterval& interval);
   void Count(const Operation& operation, const TrafficInterval& interval);
-  std::string WhatToWaitFor(const Operation& operation) const;
+  std::optional<AwaitedRealTraffic> WhatToWaitFor(const Operation& operation) const;
   bool HasSiteEnoughTraffic() const;
   double ErrorsOfCommonCause() const;
 

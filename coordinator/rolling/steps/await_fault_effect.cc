@@ -60,7 +60,7 @@ StepResult AwaitFaultEffect(const NodeRun& run, StepContext* context) {
     const absl::Time tolerated_at =
         fault.may_be_tolerated ? operation.Since(run, v1::NODE_STEP_LEAVE) + kToleratedAfter : absl::InfiniteFuture();
     context->WakeAt(tolerated_at);
-    if (context->now < tolerated_at) return StepResult::Waiting("the fault to take effect");
+    if (context->now < tolerated_at) return StepResult::Waiting("the fault to take effect").Until(tolerated_at);
     return StepResult::Done("the application tolerates the fault");
   }
   const absl::Time broken_at = run.Reached(v1::NODE_STEP_LEAVE);

@@ -34,7 +34,7 @@ StepResult AwaitInstanceBlockedByReleaseRule(const NodeRun& run, StepContext* co
   const absl::Time deadline = since + FromProto(spec.gate_deadline());
   context->WakeAt(deadline);
   if (context->now < deadline) {
-    return StepResult::Waiting("the node's instance to be stopped and blocked by a location rule");
+    return StepResult::Waiting("the node's instance to be stopped and blocked by a location rule").Until(deadline);
   }
   return StepResult::Failed(
       v1::RESULT_CODE_NODE_UNAVAILABLE,

@@ -38,7 +38,8 @@ StepResult AwaitPeersBeforeRepair(const NodeRun& run, StepContext* context) {
   const absl::Time baseline_end = BaselineSince(operation, run) + FromProto(operation.spec.baseline());
   const absl::Time deadline = std::max(since, baseline_end) + FromProto(operation.spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("enough other nodes to receive client traffic");
+  if (context->now < deadline)
+    return StepResult::Waiting("enough other nodes to receive client traffic").Until(deadline);
   return GateClosedFailure(
       run, v1::RESULT_CODE_TOO_FEW_SERVING,
       absl::StrCat("too few other instances receive client traffic; min_serving is ", operation.spec.min_serving()));

@@ -2,6 +2,7 @@
 
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
+#include "coordinator/rolling/node/return_wait.h"
 
 namespace jettyfleet {
 namespace {
@@ -16,7 +17,8 @@ bool IsMilestoneReachedOrNotExpected(const NodeRun& run, v1::NodeStep milestone,
 
 StepResult AwaitRecovery(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
-  return StepResult::DoneIf(IsMilestoneReachedOrNotExpected(run, run.step, *context), "the instance to come back");
+  if (IsMilestoneReachedOrNotExpected(run, run.step, *context)) return StepResult::Done();
+  return StepResult::Waiting(WaitsFor(context->op, context->view, run));
 }
 
 }  // namespace

@@ -1,11 +1,12 @@
 #include "coordinator/rolling/steps/bake.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
@@ -39,32 +40,55 @@ bool HasStoppedAnswering(const NodeRun& run, const StepContext& context) {
          ServesRelease(context.op, *context.resource, *host) == v1::ANSWER_NO;
 }
 
+// Returns Done once the bake time, which ends at `end`, is over and needs no extension.
+StepResult AwaitEndOfBake(const std::vector<const NodeRun*>& runs, absl::Time end, const StepContext& context) {
+  const Operation& operation = context.op;
+  const TrafficView& traffic = context.input.traffic;
+  const std::optional<AwaitedRealTraffic>& awaited = traffic.real_traffic_awaits;
+  if (awaited.has_value() && context.now < end + kLongerForRealTraffic) {
+    return StepResult::Watching(awaited->is_suspect ? "real traffic, which looks worse than on the other nodes"
+                                                    : "real traffic")
+        .OnNode(awaited->node)
+        .WithProgress(awaited->requests, awaited->needed, "requests")
+        .Until(end + kLongerForRealTraffic);
+  }
+  if (context.now < end) {
+    return StepResult::Watching("for the bake time")
+        .OnNode(absl::StrJoin(runs, ", ", [](std::string* out, const NodeRun* run) { out->append(run->node); }))
+        .Until(end);
+  }
+  for (const NodeRun* const run : runs) {
+    if (SlowerThanBefore(operation, traffic, *run, /*is_over=*/true).has_value()) {
+      return StepResult::Waiting("its responses to get faster, as it may still be warming up")
+          .OnNode(run->node)
+          .Until(WatchedSince(operation) + kWarmUpTime);
+    }
+    // A slow node gives few responses, so the bake time is extended until there are enough to compare latencies.
+    if (HasTooFewAnswers(operation, traffic, *run) && context.now < end + kLongerForAnswers) {
+      return StepResult::Waiting("enough test responses to compare response times")
+          .OnNode(run->node)
+          .Until(end + kLongerForAnswers);
+    }
+  }
+  return StepResult::Done();
+}
+
 StepResult WatchNodesForBakeTime(StepContext* context) {
   const Operation& operation = context->op;
   const absl::Time end = WatchedUntil(operation);
   // The bake time is skipped if none is due, or while other nodes are still broken and wait for their repair.
   if (end == absl::InfinitePast() || AwaitsMoreRepairs(operation, context->view)) return StepResult::Done();
   context->WakeAt(end);
-  const bool is_time_over = context->now >= end;
   const std::vector<const NodeRun*> runs = NodesToWatchDuringBake(operation);
-  const bool has_warmed_up = context->now >= WatchedSince(operation) + kWarmUpTime;
-  bool may_be_warming_up = false;
+  const bool is_warm_and_over = context->now >= std::max(end, WatchedSince(operation) + kWarmUpTime);
   for (const NodeRun* const run : runs) {
-    const TrafficView& traffic = context->input.traffic;
-    const std::optional<std::string> slower = SlowerThanBefore(operation, traffic, *run, is_time_over && has_warmed_up);
+    const std::optional<std::string> slower =
+        SlowerThanBefore(operation, context->input.traffic, *run, is_warm_and_over);
     if (slower.has_value()) return StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *slower);
-    may_be_warming_up = may_be_warming_up || SlowerThanBefore(operation, traffic, *run, is_time_over).has_value();
   }
-  const std::string& awaited = context->input.traffic.real_traffic_awaits;
-  if (is_time_over) {
-    // The bake time is extended until the probe has enough responses to compare latencies, since a slow node gives few.
-    const bool needs_more_answers = absl::c_any_of(
-        runs, [&](const NodeRun* run) { return HasTooFewAnswers(operation, context->input.traffic, *run); });
-    const bool waits_for_probe = may_be_warming_up || (needs_more_answers && context->now < end + kLongerForAnswers);
-    const bool waits_for_clients = !awaited.empty() && context->now < end + kLongerForRealTraffic;
-    if (!waits_for_probe && !waits_for_clients) return StepResult::Done();
-    context->WakeAt(context->now + kGatePoll);
-  }
+  StepResult waiting = AwaitEndOfBake(runs, end, *context);
+  if (waiting.done()) return waiting;
+  if (context->now >= end) context->WakeAt(context->now + kGatePoll);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll);
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
   for (const NodeRun* const run : runs) {
@@ -72,7 +96,7 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
     return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
                               absl::StrCat("node ", run->node, " stopped responding as expected during the bake time"));
   }
-  return StepResult::Waiting(is_time_over && !awaited.empty() ? absl::string_view(awaited) : "the bake time to pass");
+  return waiting;
 }
 
 }  // namespace

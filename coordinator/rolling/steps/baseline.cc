@@ -76,10 +76,11 @@ StepResult AwaitTrafficBaseline(const NodeRun& run, absl::Time end, StepContext*
   const Operation& operation = context->op;
   context->WakeAt(std::min(end, context->now + kAnswersPoll));
   const bool has_nothing_to_measure = operation.spec.enough_answers() > 0 && !HasTraffic(context->view.description);
-  return StepResult::DoneIf(context->now >= end || has_nothing_to_measure ||
-                                HasEnoughAnswers(operation, context->input.traffic, run) ||
-                                WasMeasuredDuringStaging(run, *context),
-                            "the traffic baseline");
+  if (context->now >= end || has_nothing_to_measure || HasEnoughAnswers(operation, context->input.traffic, run) ||
+      WasMeasuredDuringStaging(run, *context)) {
+    return StepResult::Done();
+  }
+  return StepResult::Watching("the traffic before the node leaves").Until(end);
 }
 
 // Returns Done once the traffic probe has had a response from its configured URL. Fails at `deadline`, because the
@@ -90,7 +91,7 @@ StepResult AwaitFirstProbeResponse(const NodeRun& run, absl::Time deadline, Step
   const v1::TrafficSummary* const measured = FeltIn(context->input.traffic.windows, BaselineWindow(context->op, run));
   context->WakeAt(deadline);
   if (measured != nullptr && measured->requests() > 0) return StepResult::Done();
-  if (context->now < deadline) return StepResult::Waiting("the first response to the test traffic");
+  if (context->now < deadline) return StepResult::Waiting("the first response to the test traffic").Until(deadline);
   return StepResult::Failed(v1::RESULT_CODE_NO_TEST_RESPONSE, WhyNoAnswer(own.traffic.url(), measured));
 }
 
@@ -101,7 +102,8 @@ StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepCont
       TakeAuditBaseline({context->view, survey.since, LeftoversByNode(survey, *context)});
   if (baseline.ok()) return context->RecordBaseline(run.node, *baseline);
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("agents to report the initial state for the audit");
+  if (context->now < deadline)
+    return StepResult::Waiting("agents to report the initial state for the audit").Until(deadline);
   return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,
                             absl::StrCat("the pre-drill state needed to audit ", run.node,
                                          " could not be recorded: ", baseline.status().message()));
@@ -111,7 +113,7 @@ StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepCont
 StepResult AwaitDcForPrediction(const NodeRun& run, absl::Time deadline, StepContext* context) {
   if (context->dc != nullptr) return StepResult::Done();
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("a DC with quorum");
+  if (context->now < deadline) return StepResult::Waiting("a DC with quorum").Until(deadline);
   return GateClosedFailure(run, v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
 }
 

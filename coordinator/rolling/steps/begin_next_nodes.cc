@@ -33,7 +33,8 @@ StepResult AwaitFreshDcReport(StepContext* context) {
   context->WakeAt(deadline);
   // The deadline does not apply before the first node, because staging a release may have used it up, and no node is
   // out of service yet.
-  if (context->now < deadline || operation.visits.empty()) return StepResult::Waiting("a DC with quorum");
+  if (context->now < deadline || operation.visits.empty())
+    return StepResult::Waiting("a DC with quorum").Until(operation.visits.empty() ? absl::InfiniteFuture() : deadline);
   return StepResult::Failed(v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
 }
 

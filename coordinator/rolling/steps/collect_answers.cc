@@ -7,13 +7,6 @@
 namespace jettyfleet {
 namespace {
 
-// Returns when the coordinator gives up on the agent's reply: the action's latest start, plus its timeout and a grace
-// period. An undo has no latest start and counts from when it was sent, which is safe because it may be repeated.
-absl::Time AgentReplyDeadline(const IssuedAction& action) {
-  const absl::Time begins = action.action.has_not_after() ? FromProto(action.action.not_after()) : action.issued_at;
-  return begins + FromProto(action.action.timeout()) + kAnswerGrace;
-}
-
 // Returns false for the placeholder result that an action gets when its agent's stream breaks: timed out, without a
 // start time. The action may still be running then, and the agent's real answer may still arrive.
 bool IsFinalAnswer(const v1::ActionResult& result) {
@@ -31,8 +24,8 @@ StepResult CollectAnswer(const IssuedAction& action, StepContext* context) {
   const bool is_obsolete = IsReadRequestFromBeforeRestart(action, context->op);
   const bool is_answered = answer != context->input.results.end() && IsFinalAnswer(answer->second) &&
                            (!is_obsolete || answer->second.outcome() == v1::ActionResult::OUTCOME_DONE);
-  if (!is_answered && !is_obsolete && context->now < AgentReplyDeadline(action)) {
-    context->WakeAt(AgentReplyDeadline(action));
+  if (!is_answered && !is_obsolete && context->now < action.ReplyDeadline()) {
+    context->WakeAt(action.ReplyDeadline());
     return StepResult::Done();
   }
   v1::ActionResult result;

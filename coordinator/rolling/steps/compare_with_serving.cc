@@ -47,7 +47,7 @@ StepResult AwaitOrFailUnread(const std::string& node, StepContext* context) {
   const absl::Time deadline =
       std::max(operation.began_at, operation.resumed_at) + FromProto(operation.spec.gate_deadline());
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("a node's agent to connect");
+  if (context->now < deadline) return StepResult::Waiting("a node's agent to connect").Until(deadline);
   const IssuedAction* const last = operation.LastAttempt(ComparisonPurpose(operation, node, 0));
   const bool has_message = last != nullptr && !last->result.message().empty();
   return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,

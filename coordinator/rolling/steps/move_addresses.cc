@@ -84,7 +84,7 @@ StepResult MoveAddresses(const NodeRun& run, StepContext* context) {
     return context->RecordMilestone(run.node, v1::NODE_STEP_ADDRESS_MOVED);
   }
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the addresses to move");
+  if (context->now < deadline) return StepResult::Waiting("the addresses to move").Until(deadline);
   return StepResult::Failed(v1::RESULT_CODE_DEADLINE_MISSED,
                             absl::StrCat("node ", run.node, ": ", absl::StrJoin(resources, ", "),
                                          " must move to another node first, but no move was seen in time; 'pcs "

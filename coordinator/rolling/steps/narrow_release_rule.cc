@@ -132,8 +132,8 @@ StepResult NarrowReleaseRule(StepContext* context) {
   const absl::Time deadline = RuleNarrowingDeadline(operation);
   context->WakeAt(deadline);
   if (context->now >= deadline) return StepResult::Done();
-  return last == nullptr ? ComputeAndWriteNarrowedRule(context)
-                         : WriteRuleIgnoringFailure(last->action.mark_releases(), context);
+  if (last == nullptr) return ComputeAndWriteNarrowedRule(context).Until(deadline);
+  return WriteRuleIgnoringFailure(last->action.mark_releases(), context).Until(deadline);
 }
 
 }  // namespace

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "coordinator/rolling/node/task_plan.h"
@@ -41,7 +43,8 @@ StepResult CheckTaskPlansOfAllNodes(StepContext* context) {
     all.Merge(FetchTaskPlan(node, since, context, &plans.emplace_back()));
     if (all.failed()) break;
   }
-  if (!all.done()) return all;
+  if (!all.done())
+    return std::move(all).WithProgress(plans.size() - absl::c_count(plans, nullptr), plans.size(), "nodes");
   const std::vector<std::string> objections = ProblemsInTaskPlans(plans);
   if (objections.empty()) return StepResult::Done();
   return StepResult::Failed(v1::RESULT_CODE_TASK_CANNOT_RUN, absl::StrJoin(objections, "; "));

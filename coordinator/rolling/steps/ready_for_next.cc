@@ -53,7 +53,9 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
   const bool lacks_final_answer = host.connected && host.fresh.next < deadline;
   const absl::Duration grace = lacks_final_answer ? FromProto(context->op.spec.gate_deadline()) : absl::ZeroDuration();
   if (context->now < deadline + grace) {
-    return StepResult::Waiting("the application to confirm that the next node may be taken out");
+    return StepResult::Waiting(
+               absl::StrCat(resource.ready_for_next().path(), " to confirm that the next node may be taken out"))
+        .Until(deadline + grace);
   }
   if (policy.tolerates_timeouts) return StepResult::Done();
   const std::string seen = lacks_final_answer

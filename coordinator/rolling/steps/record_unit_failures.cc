@@ -69,7 +69,7 @@ StepResult AwaitUnitLogs(StepContext* context) {
   if (!failure.has_value()) return StepResult::Done();
   const absl::Time deadline = context->op.stop_at + kUnitLogWait;
   context->WakeAt(deadline);
-  if (context->now < deadline) return StepResult::Waiting("the log of a failed unit");
+  if (context->now < deadline) return StepResult::Waiting("the log of a failed unit").Until(deadline);
   return context->RecordUnitFailure(*failure);
 }
 

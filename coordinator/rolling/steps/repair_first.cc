@@ -137,7 +137,7 @@ StepResult PutBrokenNodesFirst(const NodeRun& run, StepContext* context) {
   const bool may_settle = is_unclear && run.health != v1::NODE_HEALTH_UNCLEAR && context->now < settled_at;
   if (!may_settle && AreChosenNodesAlreadyAtGate(group, choice)) return StepResult::Done();
   PollGateFacts(since, context);
-  if (may_settle) return StepResult::Waiting("a conclusive health check result for a node");
+  if (may_settle) return StepResult::Waiting("a conclusive health check result for a node").Until(settled_at);
   return StepResult::Move(MakeTransitionsForRepairChoice(group, choice));
 }
 

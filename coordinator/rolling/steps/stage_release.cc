@@ -49,8 +49,12 @@ StepResult StageRelease(StepContext* context) {
   if (current != nullptr && current->step > v1::NODE_STEP_GATE) return StepResult::Done();
   const absl::Time since = std::max(context->op.began_at, context->op.resumed_at);
   StepResult all = StepResult::Done();
-  for (const std::string& node : NodesToStage(context->op)) {
-    all.Merge(StageOnNode(node, since, context));
+  const std::vector<std::string> nodes = NodesToStage(context->op);
+  std::size_t staged = 0;
+  for (const std::string& node : nodes) {
+    StepResult result = StageOnNode(node, since, context).OnNode(node);
+    if (result.done()) ++staged;
+    all.Merge(std::move(result));
     if (all.ends_decision()) return all;
   }
   if (all.done()) return all;
@@ -60,7 +64,8 @@ StepResult StageRelease(StepContext* context) {
     if (run.ended) began = std::max(began, run.ended_at);
   }
   context->WakeAt(began + timeout);
-  if (context->now < began + timeout) return all;
+  if (context->now < began + timeout)
+    return std::move(all).WithProgress(staged, nodes.size(), "nodes").Until(began + timeout);
   return StepResult::Failed(
       v1::RESULT_CODE_DEADLINE_MISSED,
       absl::StrCat("the archive was not staged on every node within ", absl::FormatDuration(timeout)));
@@ -86,12 +91,12 @@ StepResult EnsurePartStaged(const std::string& node, const v1::RolloutPart& part
                      ": ", last->result.message(), UpdateAdvice(part, ConnectedNode(context->view, node))));
   }
   const HostView* const host = ConnectedNode(context->view, node);
-  if (host == nullptr) return StepResult::Waiting("a node's agent to connect");
+  if (host == nullptr) return StepResult::Waiting("the node's agent to connect");
   const Goal goal = JudgeGoal(operation, purpose, host->fresh.units, /*seen=*/false);
   if (goal == Goal::kGaveUp) return NoAnswer(operation, purpose, "answer the request to stage the archive");
   if (goal != Goal::kIssue) {
     context->Ask(*host, Reach::Fact::kUnits, kGatePoll, operation.resumed_at);
-    return StepResult::Waiting("a node to download the release");
+    return StepResult::Waiting("the release to be downloaded and verified");
   }
   v1::Action action;
   *action.mutable_stage_archive() = StagingOf(context->view, operation.spec, operation.policy, node, part);

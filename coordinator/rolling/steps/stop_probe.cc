@@ -25,7 +25,7 @@ StepResult StopProbe(StepContext* context) {
     context->Traffic(TrafficCommand::kStop);
     const absl::Time deadline = ProbeNeededUntil(context->op) + kTrafficEndWait;
     context->WakeAt(deadline);
-    if (context->now < deadline) return StepResult::Waiting("the probe's last requests");
+    if (context->now < deadline) return StepResult::Waiting("the last test requests to end").Until(deadline);
   }
   if (context->op.is_stopped()) return StepResult::Done();
   const std::optional<std::string> exceeded = OverspentBudget(context->op, context->input.traffic);

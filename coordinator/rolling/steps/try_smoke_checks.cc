@@ -28,7 +28,7 @@ StepResult AwaitHealthReports(StepContext* context) {
   if (have_all_reported || context->now >= give_up_at) return StepResult::Done();
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll, since);
   context->WakeAt(give_up_at);
-  return StepResult::Waiting("the nodes' health reports");
+  return StepResult::Waiting("the nodes' health reports").Until(give_up_at);
 }
 
 struct TrialNodes {
@@ -56,7 +56,8 @@ StepResult RunTrial(const std::string& node, const SmokeTestPlan& plan, StepCont
   const std::string purpose = SmokeTrialPurpose(context->op, node, plan.test.resource());
   const std::vector<const IssuedAction*> attempts = context->op.Attempts(purpose);
   if (AreAttemptsOver(context->op, attempts)) return StepResult::Done();
-  if (!attempts.empty() && !attempts.back()->ended) return StepResult::Waiting("the result of a trial");
+  if (!attempts.empty() && !attempts.back()->ended)
+    return StepResult::Waiting("the result of the smoke test before any change").OnNode(node);
   return context->Send(node, node, purpose, SmokeTestAction(plan, context->view, node), SmokeTestTimeout(plan));
 }
 

@@ -1,5 +1,6 @@
 #include "coordinator/rolling/steps/undrain.h"
 
+#include "absl/strings/str_cat.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/traffic_window.h"
@@ -12,7 +13,8 @@ namespace {
 
 StepResult UndrainOtherApplication(const NodeRun& run, const Application& other, StepContext* context) {
   if (SeenOf(run, other).HasReached(v1::NODE_STEP_LB_READY)) return StepResult::Done();
-  if (!ServesAgain(run, other)) return StepResult::Waiting("another application to serve");
+  if (!ServesAgain(run, other))
+    return StepResult::Waiting(absl::StrCat(other.resource->name(), " to pass its health check"));
   RETURN_UNLESS_DONE(ReturnToRotation(run, other, context));
   return context->RecordResourceMilestone(other.resource->name(), run.node, v1::NODE_STEP_LB_READY);
 }

@@ -17,6 +17,7 @@
 #include "coordinator/history/seconds_keeper.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/probe/traffic_requests.h"
+#include "coordinator/rolling/duration/time_spent.h"
 #include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/traffic_window.h"
@@ -217,6 +218,11 @@ bool OperationDesk::IsPaused(const std::string& cluster) const {
   return found != running_.end() && ReportOf(*found->second).state() == v1::OPERATION_STATE_PAUSED;
 }
 
+std::vector<v1::Wait> OperationDesk::WaitsOn(const std::string& cluster) const {
+  const auto found = running_.find(cluster);
+  return found == running_.end() ? std::vector<v1::Wait>() : found->second->runner.waits();
+}
+
 absl::StatusOr<ClusterClaims::Claim> OperationDesk::TakeCluster(const v1::DrillSpec& spec,
                                                                 const std::string& operation_id) {
   const auto abort = [this, cluster = spec.cluster(), operation_id](const std::string& by) {
@@ -406,18 +412,22 @@ absl::Status OperationDesk::GetWithSeconds(const std::string& cluster, const std
   if (const absl::Status got = Get(cluster, operation_id, report); !got.ok()) return got;
   absl::StatusOr<std::vector<v1::TrafficSecond>> rows;
   std::vector<v1::StepMark> marks;
+  std::vector<v1::StepSpan> spans;
   if (const Running* const running = FindRunning(report->id()); running != nullptr) {
     rows = running->seconds.Rows(running->probe.get());
     marks = StepMarks(running->runner.operation());
+    spans = StepSpans(running->runner.operation(), clock_.WallNow());
   } else {
     Operation operation;
     if (const absl::Status replayed = Replay("", report->id(), &operation); !replayed.ok()) return replayed;
     rows = history_.FindSeconds(report->id());
     marks = StepMarks(operation);
+    spans = StepSpans(operation, clock_.WallNow());
   }
   if (!rows.ok()) return rows.status();
   *report->mutable_seconds()->mutable_rows() = {rows->begin(), rows->end()};
   *report->mutable_seconds()->mutable_marks() = {marks.begin(), marks.end()};
+  *report->mutable_seconds()->mutable_spans() = {spans.begin(), spans.end()};
   return absl::OkStatus();
 }
 
@@ -448,7 +458,10 @@ absl::Status OperationDesk::Replay(const std::string& cluster, const std::string
 }
 
 v1::OperationReport OperationDesk::ReportOf(const Running& running) const {
-  return Report(running.runner.operation(), *registry_.Find(running.cluster), running.input.traffic);
+  v1::OperationReport report =
+      Report(running.runner.operation(), *registry_.Find(running.cluster), running.input.traffic);
+  report.mutable_waits()->Add(running.runner.waits().begin(), running.runner.waits().end());
+  return report;
 }
 
 OperationDesk::Running* OperationDesk::FindRunning(const std::string& operation_id) const {

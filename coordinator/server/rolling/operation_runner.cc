@@ -37,6 +37,13 @@ absl::Status ApplyAll(const std::vector<v1::JournalRecord>& records, Operation* 
   return absl::OkStatus();
 }
 
+v1::Wait WaitForAgents() {
+  v1::Wait wait;
+  wait.set_step("connect");
+  wait.set_reason("waiting for an agent of the cluster to connect");
+  return wait;
+}
+
 void MoveBack(absl::Duration by, google::protobuf::Timestamp* time) { *time = ToProto(FromProto(*time) - by); }
 
 // A clock that was set back has left records that are later than what came after them, or than now. They count as moved
@@ -139,7 +146,10 @@ absl::StatusOr<bool> OperationRunner::AwaitAgents(const ClusterView& view, const
 
 absl::Status OperationRunner::Step(const ClusterView& view, const OperationInput& input) {
   const absl::StatusOr<bool> waits = AwaitAgents(view, input);
-  if (!waits.ok() || *waits) return waits.status();
+  if (!waits.ok() || *waits) {
+    waits_ = {WaitForAgents()};
+    return waits.status();
+  }
   absl::Status invariants;
   for (int i = 0; i < kMostDecisionsPerStep; ++i) {
     Decision decision = decide_(operation_, view, input, clock_.WallNow());
@@ -173,6 +183,7 @@ absl::Status OperationRunner::Step(const ClusterView& view, const OperationInput
     }
     outlet_.LetOut(decision, only_undo);
     if (more) continue;
+    waits_ = std::move(decision.waits);
     if (!outlet_.kept().empty()) {
       std::vector<v1::JournalRecord> none;
       if (!outlet_.MakeDurable(operation_.id, &none, RecordUse::kUndo)) {

@@ -53,6 +53,8 @@ class OperationRunner {
   absl::Status Step(const ClusterView& view, const OperationInput& input);
 
   const Operation& operation() const { return operation_; }
+  // Returns what the operation was waiting for when Step last returned.
+  const std::vector<v1::Wait>& waits() const { return waits_; }
   bool ended() const { return operation_.end.has_value() && outlet_.kept().empty(); }
 
  private:
@@ -78,6 +80,7 @@ class OperationRunner {
   // It keeps what was applied and is not on disk, since the journal had no room even for undo.
   DecisionOutlet outlet_;
   DecisionLog log_;
+  std::vector<v1::Wait> waits_;
 };
 
 }  // namespace jettyfleet

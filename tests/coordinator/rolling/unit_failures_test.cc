@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/rolling/decide.h"
 #include "coordinator/rolling/procedure/apply.h"
 #include "coordinator/rolling/procedure/procedures.h"
@@ -85,8 +86,11 @@ TEST_F(UnitFailuresTest, AFailingHealthPageCountsOnlyIfItStillFailsAfterAStop) {
 
 TEST(RollbackSummaryTest, ReplacesTheRemarkOnceTheRollbackHasEnded) {
   v1::OperationReport rollout;
-  rollout.add_remarks("unchanged: node-03");
-  rollout.add_remarks("rollout ro-1-back now restores the previous archive; follow it with 'jettyfleet rollout watch'");
+  for (const v1::Remark& remark : {MakeRemark(v1::REMARK_CODE_RELEASE_UNCHANGED, "unchanged: node-03"),
+                                   MakeRemark(v1::REMARK_CODE_ROLLBACK_FOLLOWS, "in any words")}) {
+    rollout.add_remarks(remark.text());
+    *rollout.add_coded_remarks() = remark;
+  }
   v1::OperationReport rollback;
   rollback.set_id("ro-1-back");
   AddRollbackSummary(rollback, &rollout);

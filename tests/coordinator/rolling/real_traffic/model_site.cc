@@ -101,7 +101,7 @@ void ModelSite::UpdateNextNode() {
 int ModelSite::Bake() {
   const absl::Time end = WatchedUntil(operation);
   int seconds = 0;
-  while (Problem().empty() && now_ < (traffic.real_traffic_awaits.empty() ? end : end + kLongerForRealTraffic)) {
+  while (Problem().empty() && now_ < (!traffic.real_traffic_awaits.has_value() ? end : end + kLongerForRealTraffic)) {
     RunSecond();
     ++seconds;
   }

@@ -1,0 +1,46 @@
+#include "common/render/wait_view.h"
+
+#include <utility>
+
+#include "absl/strings/str_cat.h"
+#include "common/proto_time.h"
+#include "common/render/text.h"
+
+namespace jettyfleet {
+namespace {
+
+constexpr absl::Duration kSilenceBeforeNewReason = absl::Seconds(2);
+// Reports arrive about once a second.
+constexpr absl::Duration kSilenceBeforeRepeat = absl::Seconds(8);
+
+std::string WaitLine(const v1::Wait& wait) {
+  std::string line = absl::StrCat(wait.node(), wait.node().empty() ? "" : ": ", wait.reason());
+  if (wait.needed() > 0) absl::StrAppend(&line, ", ", wait.done(), " of ", wait.needed(), " ", wait.unit());
+  const absl::Duration time_left = FromProto(wait.time_left());
+  if (time_left > absl::ZeroDuration()) absl::StrAppend(&line, ", at most ", absl::FormatDuration(time_left), " more");
+  return Harmless(line);
+}
+
+}  // namespace
+
+std::vector<std::string> WaitLines(const google::protobuf::RepeatedPtrField<v1::Wait>& waits) {
+  std::vector<std::string> lines;
+  for (const v1::Wait& wait : waits) lines.push_back(WaitLine(wait));
+  return lines;
+}
+
+std::vector<std::string> WaitAnnouncer::LinesDue(const v1::OperationReport& report, bool has_other_output,
+                                                 absl::Time now) {
+  if (has_other_output) last_output_at_ = now;
+  std::vector<std::string> reasons;
+  for (const v1::Wait& wait : report.waits()) reasons.push_back(absl::StrCat(wait.node(), ": ", wait.reason()));
+  const bool is_new = reasons != announced_reasons_;
+  // A pause may last for days, and nobody takes it for a hang.
+  const bool repeats = report.state() != v1::OPERATION_STATE_PAUSED && now - last_output_at_ >= kSilenceBeforeRepeat;
+  if (reasons.empty() || !(repeats || (is_new && now - last_output_at_ >= kSilenceBeforeNewReason))) return {};
+  last_output_at_ = now;
+  announced_reasons_ = std::move(reasons);
+  return WaitLines(report.waits());
+}
+
+}  // namespace jettyfleet

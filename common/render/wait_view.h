@@ -1,0 +1,30 @@
+// Shows what a running operation is waiting for.
+#ifndef JETTYFLEET_COMMON_RENDER_WAIT_VIEW_H_
+#define JETTYFLEET_COMMON_RENDER_WAIT_VIEW_H_
+
+#include <string>
+#include <vector>
+
+#include "absl/time/time.h"
+#include "proto/operation.pb.h"
+
+namespace jettyfleet {
+
+// Returns one line for each wait, such as "node-02: watching real traffic, 120 of 200 requests, at most 1m20s more".
+std::vector<std::string> WaitLines(const google::protobuf::RepeatedPtrField<v1::Wait>& waits);
+
+// Decides when a log of an operation's progress gets a line about its waits. Short waits get none, and a long one is
+// repeated so that the log is never silent for ten seconds.
+class WaitAnnouncer {
+ public:
+  // Call this for each report. `has_other_output` says that the log has got other lines for it.
+  std::vector<std::string> LinesDue(const v1::OperationReport& report, bool has_other_output, absl::Time now);
+
+ private:
+  absl::Time last_output_at_ = absl::InfinitePast();
+  std::vector<std::string> announced_reasons_;
+};
+
+}  // namespace jettyfleet
+
+#endif  // JETTYFLEET_COMMON_RENDER_WAIT_VIEW_H_
