@@ -86,6 +86,8 @@ absl::string_view StepName(v1::NodeStep step) {
       return "gets requests again";
     case v1::NODE_STEP_DRAIN_UNVERIFIED:
       return "drain not verified";
+    case v1::NODE_STEP_REPAIRS_DONE:
+      return "no node is broken any more";
     case v1::NODE_STEP_TASK_OVER:
       return "task finished";
     case v1::NODE_STEP_TASK_RUNS:

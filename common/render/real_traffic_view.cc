@@ -55,7 +55,7 @@ std::vector<std::string> NotesOnWhatWasNotJudged(const v1::OperationReport& repo
   std::map<std::pair<bool, std::string>, std::vector<std::string>> nodes_by_reason;
   for (const Comparison& node : report.real_traffic()) {
     if (node.verdict() == Comparison::VERDICT_WORSE || node.reason().empty()) continue;
-    nodes_by_reason[{node.verdict() == Comparison::VERDICT_NO_WORSE, node.reason()}].push_back(node.node());
+    nodes_by_reason[{node.verdict() == Comparison::VERDICT_NO_WORSE, node.reason()}].push_back(ComparedNodeName(node));
   }
   std::vector<std::string> notes;
   for (const auto& [reason, nodes] : nodes_by_reason) {
@@ -93,6 +93,11 @@ std::string NoteOnCutConnections(const v1::OperationReport& report) {
 
 }  // namespace
 
+std::string ComparedNodeName(const v1::RealTrafficReport& comparison) {
+  return comparison.resource().empty() ? comparison.node()
+                                       : absl::StrCat(comparison.resource(), " on ", comparison.node());
+}
+
 Table RealTrafficTable(const v1::OperationReport& report) {
   Table table({{"REAL TRAFFIC"},
                {"NEW: REQUESTS", Align::kRight},
@@ -110,7 +115,7 @@ Table RealTrafficTable(const v1::OperationReport& report) {
   });
   if (!is_informative) return table;
   for (const Comparison& node : report.real_traffic()) {
-    std::vector<Cell> row = {{node.node()}};
+    std::vector<Cell> row = {{ComparedNodeName(node)}};
     AddCountCells(node.after(), &row);
     AddCountCells(CountsOfOldRelease(node), &row);
     row.push_back(ComparisonCell(node));

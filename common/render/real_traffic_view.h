@@ -10,6 +10,9 @@
 
 namespace jettyfleet {
 
+// Returns "NODE", or "RESOURCE on NODE" for an application other than the operation's own.
+std::string ComparedNodeName(const v1::RealTrafficReport& comparison);
+
 // Has a row for each updated node, with the new release beside the old one. It is empty if no node could be judged and
 // none had an error.
 Table RealTrafficTable(const v1::OperationReport& report);

@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
 #include "common/render/operation_views.h"
+#include "common/render/real_traffic_view.h"
 #include "common/unit_failure.h"
 
 namespace jettyfleet {
@@ -148,7 +149,7 @@ Table OldAndNewTrafficTable(const v1::OperationReport& report) {
                {"MEAN TIME", Align::kRight},
                {"VERDICT"}});
   for (const v1::RealTrafficReport& traffic : report.real_traffic()) {
-    const std::string& node = traffic.node();
+    const std::string node = ComparedNodeName(traffic);
     table.AddRow(RealTrafficRow(node, "new", traffic.after(), RealTrafficVerdictCell(traffic)));
     if (traffic.before().requests() > 0)
       table.AddRow(RealTrafficRow(node, "old, before its update", traffic.before(), {}));

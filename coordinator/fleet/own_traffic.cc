@@ -63,6 +63,17 @@ std::set<std::string> BackendsOn(const v1::ClusterDescription& description, cons
   return backends;
 }
 
+// Returns the requests and failures that were added from `before` to `now`.
+v1::TrafficSummary CountsBetween(const v1::TrafficSummary& before, v1::TrafficSummary now) {
+  now.set_requests(now.requests() - std::min(now.requests(), before.requests()));
+  now.set_failures(now.failures() - std::min(now.failures(), before.failures()));
+  for (const auto& [kind, count] : before.failures_by_kind()) {
+    uint64_t& later = (*now.mutable_failures_by_kind())[kind];
+    later -= std::min(later, count);
+  }
+  return now;
+}
+
 }  // namespace
 
 OwnTraffic TrafficOf(const v1::ClusterDescription& description, const std::string& name) {
@@ -171,9 +182,19 @@ void ClientErrors::TakeServer(const std::string& host, const v1::LbServerFact& f
   }
 }
 
+void ClientErrors::SetRepairsOver(bool are_over, const TrafficWindows& sent) {
+  if (!are_over) {
+    sent_before_repairs_ended_.reset();
+    windows_.erase(kAfterRepairsWindow);
+  } else if (!sent_before_repairs_ended_.has_value()) {
+    sent_before_repairs_ended_ = sent.contains("") ? sent.at("") : v1::TrafficSummary();
+  }
+}
+
 void ClientErrors::Take(const ClusterView& view, const std::string& window) {
   std::vector<Window*> windows = {&windows_[""]};
   if (!window.empty()) windows.push_back(&windows_[window]);
+  if (sent_before_repairs_ended_.has_value()) windows.push_back(&windows_[kAfterRepairsWindow]);
   for (const auto& [host, balancer] : view.load_balancers) {
     // Before it was asked, its counts may be of long ago.
     if (!balancer.connected || balancer.fresh.lb_servers < began_) continue;
@@ -238,6 +259,10 @@ std::map<std::string, v1::ClientsReport> ClientErrors::Counted(const TrafficWind
   for (const auto& [name, window] : windows_) {
     const auto own = sent.find(name);
     counted[name] = ReportOf(window, own == sent.end() ? nullptr : &own->second);
+  }
+  if (windows_.contains(kAfterRepairsWindow) && sent.contains("")) {
+    const v1::TrafficSummary since = CountsBetween(*sent_before_repairs_ended_, sent.at(""));
+    counted[kAfterRepairsWindow] = ReportOf(windows_.at(kAfterRepairsWindow), &since);
   }
   return counted;
 }

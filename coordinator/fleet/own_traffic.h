@@ -55,6 +55,10 @@ class ClientErrors {
   // come from connections that outlasted its drain. Calling it again for the same node changes nothing.
   void ExpectCutConnections(const std::string& node, uint64_t count) { cuts_left_.emplace(node, count); }
 
+  // Call this before Take. While `are_over` is true, Take also counts in kAfterRepairsWindow, which starts anew
+  // otherwise. `sent` is the test traffic so far.
+  void SetRepairsOver(bool are_over, const TrafficWindows& sent);
+
   // By window; empty: no load balancer counts. `sent` is the test traffic of the same windows.
   std::map<std::string, v1::ClientsReport> Counted(const TrafficWindows& sent) const;
 
@@ -86,6 +90,8 @@ class ClientErrors {
   const absl::Time began_;
   std::map<std::string, Backend> backends_;  // by "HOST/BACKEND"
   std::map<std::string, Window> windows_;
+  // This is the test traffic from before kAfterRepairsWindow began. It is empty while there is no such window.
+  std::optional<v1::TrafficSummary> sent_before_repairs_ended_;
   std::map<std::string, uint64_t> cuts_left_;  // by node
 };
 

@@ -15,6 +15,9 @@ namespace jettyfleet {
 // By window ("NODE/baseline", "NODE/visit"); "" is the whole operation.
 using TrafficWindows = std::map<std::string, v1::TrafficSummary>;
 
+// Real clients' errors are also counted under this name from the moment that an operation's repairs are over.
+inline constexpr char kAfterRepairsWindow[] = "after repairs";
+
 // Describes one simulated user of the traffic probe. Its cookies show to which node the load balancer sends it.
 struct ProbeUser {
   // This is the Cookie header of its next request. It may hold a session's id, so it is never stored or shown.

@@ -54,6 +54,12 @@ std::vector<Application> ApplicationsOf(const Operation& operation, const Cluste
   return applications;
 }
 
+std::vector<std::string> ResourcesOf(const Operation& operation) {
+  std::vector<std::string> names = {operation.spec.resource()};
+  for (const auto& [name, nodes] : operation.others) names.push_back(name);
+  return names;
+}
+
 std::set<std::string> HoldersBefore(const Operation& operation, const NodeVisit& visit,
                                     const Application& application) {
   std::set<std::string> holders = application.holders;

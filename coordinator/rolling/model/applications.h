@@ -35,6 +35,9 @@ std::map<std::string, std::set<std::string>> OthersNow(const Operation& operatio
 // Whatever the description has no more is left out.
 std::vector<Application> ApplicationsOf(const Operation& operation, const ClusterView& view);
 
+// Returns the names of the operation's own resource and of those that have to leave the nodes with it.
+std::vector<std::string> ResourcesOf(const Operation& operation);
+
 // Where the application's instances ran when this visit began: as planned, moved by the visits before it.
 std::set<std::string> HoldersBefore(const Operation& operation, const NodeVisit& visit, const Application& application);
 // A task is for the node, whether it runs an instance of the operation's own application or not. Others visit only

@@ -48,7 +48,7 @@ struct ComparedInterval {
   bool judges_4xx = true;
 };
 
-// Belongs to one RealTrafficWatch. Once the node is found worse, nothing changes any more.
+// Belongs to one ApplicationTrafficWatch. Once the node is found worse, nothing changes any more.
 class NodeComparison {
  public:
   // Unless `fails_on_4xx` is set, more 4xx only appear in the report.

@@ -73,6 +73,19 @@ bool IsNodeUnderRepair(const Operation& operation, const std::string& node) {
                         [&node](const NodeRun* run) { return run->node == node && run->was_broken(); });
 }
 
+bool LeftNoNodeBroken(const NodeRun& run) {
+  if (run.was_broken()) return run.HasReached(v1::NODE_STEP_REPAIRS_DONE);
+  // A node that is not under repair passes its gate only if all nodes serve. A skipped node has a problem in its
+  // report.
+  return run.step >= v1::NODE_STEP_BASELINE || (run.ended && run.report.problem().empty());
+}
+
+bool AreRepairsOver(const Operation& operation) {
+  bool are_over = false;
+  for (const NodeRun& run : operation.visits) are_over = LeftNoNodeBroken(run) || (are_over && !run.was_broken());
+  return are_over && IncludesRepairs(operation);
+}
+
 HealthAssessment AssessNodeHealth(const ClusterView& view, const v1::ResourceDescription& resource,
                                   const std::string& node, absl::Time since) {
   const HostView* const host = ConnectedNode(view, node);
@@ -179,6 +192,13 @@ bool HasRepairFailed(const Operation& operation) {
 bool StoppedAfterRepairs(const Operation& operation) {
   if (!operation.stop.has_value()) return false;
   const v1::StopRequested::Cause cause = operation.stop->cause();
+  if (cause == v1::StopRequested::CAUSE_BUDGET) {
+    const auto was_broken = [&operation](const std::string& node) {
+      const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, node);
+      return run != nullptr && run->was_broken();
+    };
+    return absl::c_all_of(operation.nodes, was_broken) && absl::c_all_of(operation.instance_nodes, was_broken);
+  }
   if (cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT) return false;
   bool any_repaired = false;
   for (const NodeRun& run : operation.visits) {

@@ -23,6 +23,12 @@ bool IsNodeUnderRepair(const Operation& operation, const std::string& node);
 // check, or has a failed action.
 bool AwaitsMoreRepairs(const Operation& operation, const ClusterView& view);
 
+// Returns true if no node was known to be broken any more when `run` returned its node to service.
+bool LeftNoNodeBroken(const NodeRun& run);
+
+// Returns true if the operation includes repairs, and the last broken node serves again.
+bool AreRepairsOver(const Operation& operation);
+
 struct HealthAssessment {
   v1::NodeHealth health = v1::NODE_HEALTH_UNSPECIFIED;
   // This line has what the node's agent and each load balancer have reported.
@@ -57,8 +63,8 @@ bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const S
 // the new release, because its previous one was no better.
 bool HasRepairFailed(const Operation& operation);
 
-// Returns true if the operation was stopped at a gate or by an alert after it had changed only nodes that did not serve
-// properly before. A rollback would break them again.
+// Returns true if the operation was stopped after it had changed only nodes that did not serve properly before, so that
+// a rollback would break them again. A stop by the error budget counts only if the previous release served nowhere.
 bool StoppedAfterRepairs(const Operation& operation);
 
 // Returns how long to wait for a report or an agent that the operation can do without: half of the gate's deadline.

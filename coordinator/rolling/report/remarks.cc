@@ -60,7 +60,7 @@ void RemarkOnTestTraffic(const Operation& operation, const ClusterView& view, co
                  traffic.failures() == 1 ? " request" : " requests",
                  operation.policy.release == Policy::Release::kPrevious
                      ? " failed before all nodes had their previous archive back"
-                     : " failed before all nodes were serving again");
+                     : " failed; those before all nodes were serving again do not count against the budget");
   }
   for (const NodeRun& run : operation.visits) {
     const bool was_not_drained =

@@ -1,5 +1,6 @@
 #include "coordinator/rolling/steps/await_idle_after_repair.h"
 
+#include "coordinator/fleet/peers.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/repair/repair.h"
@@ -8,10 +9,20 @@
 namespace jettyfleet {
 namespace {
 
+// The error budget applies again from this milestone on. A broken node that the operation does not cover counts too,
+// if it may still get clients.
+StepResult RecordEndOfRepairs(const NodeRun& run, StepContext* context) {
+  if (!context->op.policy.has_error_budget || run.HasReached(v1::NODE_STEP_REPAIRS_DONE)) return StepResult::Done();
+  if (context->dc == nullptr || context->resource == nullptr) return StepResult::Done();
+  if (!CountPeers(context->view, *context->resource, {}).failing.empty()) return StepResult::Done();
+  return context->RecordMilestone(run.node, v1::NODE_STEP_REPAIRS_DONE);
+}
+
 StepResult AwaitIdleAfterRepair(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
-  return StepResult::DoneIf(AwaitsMoreRepairs(context->op, context->view) || IsClusterIdleAgain(run, *context),
-                            "the cluster to be idle");
+  if (AwaitsMoreRepairs(context->op, context->view)) return StepResult::Done();
+  if (!IsClusterIdleAgain(run, *context)) return StepResult::Waiting("the cluster to be idle");
+  return RecordEndOfRepairs(run, context);
 }
 
 }  // namespace

@@ -19,25 +19,33 @@
 namespace jettyfleet {
 namespace {
 
-// Returns the nodes of the most recent group that had an instance. A patch night also covers nodes without one, which
-// have nothing to watch.
+// Returns the nodes of the most recent group.
 std::vector<const NodeRun*> NodesToWatchDuringBake(const Operation& operation) {
   std::vector<const NodeRun*> runs;
   for (const NodeRun& run : operation.visits) {
-    if (run.Group() == operation.visits.back().Group() && HadInstance(operation, run)) runs.push_back(&run);
+    if (run.Group() == operation.visits.back().Group()) runs.push_back(&run);
   }
   return runs;
 }
 
-// Returns true if a report made during the bake time shows that the node fails its health check or serves the wrong
-// release.
-bool HasStoppedAnswering(const NodeRun& run, const StepContext& context) {
+// Returns true if a report made during the bake time shows that the application fails its health check on the node, or
+// serves the wrong release.
+bool HasStoppedAnswering(const NodeRun& run, const Application& application, const StepContext& context) {
   const HostView* const host = ConnectedNode(context.view, run.node);
-  const bool is_observed =
-      context.resource != nullptr && host != nullptr && host->fresh.http >= WatchedSince(context.op);
-  if (!is_observed || !run.instance_went_to.empty()) return false;
-  return HttpHealthy(*host, *context.resource) == v1::ANSWER_NO ||
-         ServesRelease(context.op, *context.resource, *host) == v1::ANSWER_NO;
+  if (host == nullptr || host->fresh.http < WatchedSince(context.op)) return false;
+  if (!SeenOf(run, application).instance_went_to.empty()) return false;
+  return HttpHealthy(*host, *application.resource) == v1::ANSWER_NO ||
+         (application.is_own && ServesRelease(context.op, *application.resource, *host) == v1::ANSWER_NO);
+}
+
+StepResult CheckHealthDuringBake(const NodeRun& run, const StepContext& context) {
+  for (const Application& application : ApplicationsOn(context.op, context.view, run)) {
+    if (!HasStoppedAnswering(run, application, context)) continue;
+    return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
+                              absl::StrCat(application.is_own ? "" : application.resource->name() + " on ", "node ",
+                                           run.node, " stopped responding as expected during the bake time"));
+  }
+  return StepResult::Done();
 }
 
 // Returns Done once the bake time, which ends at `end`, is over and needs no extension.
@@ -91,11 +99,7 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   if (context->now >= end) context->WakeAt(context->now + kGatePoll);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll);
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
-  for (const NodeRun* const run : runs) {
-    if (!HasStoppedAnswering(*run, *context)) continue;
-    return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
-                              absl::StrCat("node ", run->node, " stopped responding as expected during the bake time"));
-  }
+  for (const NodeRun* const run : runs) RETURN_UNLESS_DONE(CheckHealthDuringBake(*run, *context));
   return waiting;
 }
 

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <map>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/traffic_failures.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/model/traffic_window.h"
@@ -39,7 +41,7 @@ constexpr uint32_t kClientErrors = 20;
 // Errors of real clients, which the test traffic need not have met.
 std::optional<std::string> OverspentByClients(const Operation& operation, const TrafficView& traffic) {
   const v1::TrafficBudget& budget = operation.spec.budget();
-  const auto all = traffic.clients.find("");
+  const auto all = traffic.clients.find(IncludesRepairs(operation) ? kAfterRepairsWindow : "");
   // Those of a fault without warning are what it is about; the test traffic has a budget for them.
   const bool is_judged = budget.has_client_errors() || !operation.policy.injects_fault;
   const uint32_t most = budget.has_client_errors() ? budget.client_errors() : kClientErrors;
@@ -99,24 +101,42 @@ const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisi
   return resource == operation.spec.resource() ? visit.report.traffic() : ReportOf(visit, resource).traffic();
 }
 
-// Where nodes were not well only what was felt while one that served was out: the rest is what is to be ended.
-Spent SpentBy(const Operation& operation, const TrafficWindows& felt, const std::string& resource) {
+// Sums up the test traffic of an operation with repairs, but only while no node was known to be broken.
+Spent SpentOutsideRepairs(const Operation& operation, const TrafficWindows& windows, const std::string& resource) {
+  // The counts of a window from before the coordinator's restart are only in a node's report.
+  std::map<std::string, const v1::TrafficSummary*> counted;
+  const NodeRun* previous = nullptr;
+  for (const NodeRun& run : operation.visits) {
+    if (!run.along_with.empty()) continue;
+    // A node that turns out to be broken has spoilt the bake time before its turn.
+    if (run.was_broken() && previous != nullptr) counted.erase(BakeWindow(*previous));
+    if (!run.was_broken() && LeftNoNodeBroken(run)) {
+      counted[VisitWindow(run)] = &ReportedOut(operation, run, resource);
+      if (previous != nullptr && LeftNoNodeBroken(*previous)) {
+        counted[BaselineWindow(operation, run)] = &ReportedBefore(operation, run, resource);
+      }
+    }
+    if (run.ended && LeftNoNodeBroken(run)) counted[BakeWindow(run)] = &v1::TrafficSummary::default_instance();
+    previous = &run;
+  }
   Spent spent;
-  const bool mends = IncludesRepairs(operation);
-  const v1::TrafficSummary* const all = mends ? nullptr : FeltIn(felt, "");
-  if (all != nullptr) {
+  for (const auto& [name, reported] : counted) Add(windows.contains(name) ? windows.at(name) : *reported, &spent);
+  return spent;
+}
+
+// Sums up the test traffic that counts against the budget.
+Spent SpentBy(const Operation& operation, const TrafficWindows& windows, const std::string& resource) {
+  if (IncludesRepairs(operation)) return SpentOutsideRepairs(operation, windows, resource);
+  Spent spent;
+  if (const v1::TrafficSummary* const all = FeltIn(windows, "")) {
     Add(*all, &spent);
     spent.nobodys_fault = NobodysFault(*all);
   }
-  for (const NodeVisit& visit : operation.visits) {
-    const bool is_out = !visit.ended && visit.step >= v1::NODE_STEP_BASELINE;
-    const v1::TrafficSummary* const out = mends && is_out ? FeltIn(felt, VisitWindow(visit)) : nullptr;
-    if (out != nullptr && visit.health == v1::NODE_HEALTH_UNSPECIFIED) Add(*out, &spent);
-    if (!visit.ended || (!mends && visit.ended_at >= operation.resumed_at)) continue;
-    if (!visit.along_with.empty()) continue;  // the first of them has the same
-    if (visit.health != v1::NODE_HEALTH_UNSPECIFIED) continue;
-    if (!mends) Add(ReportedBefore(operation, visit, resource), &spent);
-    Add(ReportedOut(operation, visit, resource), &spent);
+  // The totals begin again at the coordinator's restart. All nodes of a group report the same counts.
+  for (const NodeRun& run : operation.visits) {
+    if (!run.ended || run.ended_at >= operation.resumed_at || !run.along_with.empty()) continue;
+    Add(ReportedBefore(operation, run, resource), &spent);
+    Add(ReportedOut(operation, run, resource), &spent);
   }
   return spent;
 }
@@ -209,32 +229,37 @@ std::optional<std::string> OverspentBudget(const Operation& operation, const Tra
     if (other.has_value()) return absl::StrCat(resource, ": ", *other);
   }
   for (const v1::RealTrafficReport& node : traffic.real_traffic) {
-    if (node.verdict() == v1::RealTrafficReport::VERDICT_WORSE) return node.reason();
+    if (node.verdict() == v1::RealTrafficReport::VERDICT_WORSE)
+      return absl::StrCat(node.resource(), node.resource().empty() ? "" : ": ", node.reason());
   }
-  return IncludesRepairs(operation) ? std::nullopt : OverspentByClients(operation, traffic);
+  return OverspentByClients(operation, traffic);
 }
 
-bool HasTooFewAnswers(const Operation& operation, const TrafficView& traffic, const NodeVisit& visit) {
-  const auto bake = traffic.windows.find(BakeWindow(visit));
-  return operation.spec.budget().slower_percent() > 0 && bake != traffic.windows.end() &&
-         MedianUs(visit.report.baseline(), visit.node, kFewestAnswers) > 0 &&
-         MedianUs(bake->second, visit.node, kFewestAnswers) == 0;
+bool HasTooFewAnswers(const Operation& operation, const TrafficView& traffic, const NodeRun& run) {
+  if (operation.spec.budget().slower_percent() == 0) return false;
+  return absl::c_any_of(ResourcesOf(operation), [&](const std::string& resource) {
+    const v1::TrafficSummary* const bake = FeltIn(TrafficFelt(operation, traffic, resource), BakeWindow(run));
+    return bake != nullptr && MedianUs(ReportedBefore(operation, run, resource), run.node, kFewestAnswers) > 0 &&
+           MedianUs(*bake, run.node, kFewestAnswers) == 0;
+  });
 }
 
-std::optional<std::string> SlowerThanBefore(const Operation& operation, const TrafficView& traffic,
-                                            const NodeVisit& visit, bool is_over) {
-  const v1::TrafficBudget& budget = operation.spec.budget();
-  if (budget.slower_percent() == 0) return std::nullopt;
-  const auto bake = traffic.windows.find(BakeWindow(visit));
-  if (bake == traffic.windows.end()) return std::nullopt;
-  const uint64_t before = MedianUs(visit.report.baseline(), visit.node, kFewestAnswers);
-  const uint64_t now = MedianUs(bake->second, visit.node, is_over ? kFewestAnswers : kManyAnswers);
-  if (before == 0 || now == 0) return std::nullopt;
-  const uint64_t most = std::max(before * (100 + budget.slower_percent()) / 100,
-                                 before + static_cast<uint64_t>(absl::ToInt64Microseconds(kLeastSlower)));
-  if (now <= most) return std::nullopt;
-  return absl::StrCat("the median response time of ", visit.node, " rose from ", Milliseconds(before), " to ",
-                      Milliseconds(now), "; the limit is ", Milliseconds(most));
+std::optional<std::string> SlowerThanBefore(const Operation& operation, const TrafficView& traffic, const NodeRun& run,
+                                            bool is_over) {
+  const uint32_t percent = operation.spec.budget().slower_percent();
+  for (const std::string& resource : ResourcesOf(operation)) {
+    const v1::TrafficSummary* const bake = FeltIn(TrafficFelt(operation, traffic, resource), BakeWindow(run));
+    if (percent == 0 || bake == nullptr) continue;
+    const uint64_t before = MedianUs(ReportedBefore(operation, run, resource), run.node, kFewestAnswers);
+    const uint64_t now = MedianUs(*bake, run.node, is_over ? kFewestAnswers : kManyAnswers);
+    const uint64_t limit = std::max(before * (100 + percent) / 100,
+                                    before + static_cast<uint64_t>(absl::ToInt64Microseconds(kLeastSlower)));
+    if (before == 0 || now <= limit) continue;
+    return absl::StrCat(resource == operation.spec.resource() ? "" : resource + ": ", "the median response time of ",
+                        run.node, " rose from ", Milliseconds(before), " to ", Milliseconds(now), "; the limit is ",
+                        Milliseconds(limit));
+  }
+  return std::nullopt;
 }
 
 }  // namespace jettyfleet

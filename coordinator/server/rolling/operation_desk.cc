@@ -24,6 +24,7 @@
 #include "coordinator/rolling/procedure/apply.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/real_traffic/real_traffic_watch.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollback_summary.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
@@ -110,6 +111,7 @@ struct OperationDesk::Running final : Dispatcher {
     for (const NodeVisit* const out : runner.operation().UnderWay()) {
       if (out->open_connections > 0) clients.ExpectCutConnections(out->node, out->open_connections);
     }
+    clients.SetRepairsOver(AreRepairsOver(runner.operation()), input.traffic.windows);
     clients.Take(*desk.registry_.Find(cluster), is_out ? VisitWindow(*visit) : "");
   }
 
@@ -123,6 +125,7 @@ struct OperationDesk::Running final : Dispatcher {
       TrafficView its = other->Snapshot();
       felt.running = felt.running || its.running;
       felt.others[resource] = std::move(its.windows);
+      felt.other_users[resource] = std::move(its.users);
     }
     felt.clients = clients.Counted(felt.windows);
     return felt;
