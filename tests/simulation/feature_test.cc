@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "coordinator/rolling/decide.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/simulation/calm.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/feature_invariants.h"
@@ -173,7 +174,7 @@ TEST(FeatureInvariants, ANodeGetsTheTimeThatItsStartIsKnownToTake) {
   const SimSetup setup = {.targets = {"node-01"}, .start_time = absl::Seconds(90)};
   EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());
   SimWorld world(setup);
-  world.coordinator().view().start_times.clear();
+  Editable(&world.coordinator().view())->start_times.clear();
   world.Run();
   EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), Contains(StartsWith("time-to-start:")));
 }

@@ -370,6 +370,7 @@ void SimCoordinator::OnConnected(const std::string& host, uint64_t restart_seque
   if (dead_) return;
   v1::Hello hello;
   hello.set_reports_arrivals(true);
+  hello.set_compares_archives(true);
   hello.set_restart_sequence(restart_sequence);
   registry_.Connected(KeyOf(host), hello, clock_.WallNow());
   Dirty();

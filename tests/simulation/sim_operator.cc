@@ -81,11 +81,11 @@ absl::Status SimOperator::RollBack(std::string id) {
     if (!chosen.ok()) return chosen.status();
     id = *chosen;
   }
+  const Operation rollout = Replay(id);
   std::vector<Operation> earlier;
   for (std::string part = rollout.spec.rollout().continues().id(); !part.empty();
        part = earlier.back().spec.rollout().continues().id())
     earlier.push_back(Replay(part));
-  const Operation rollout = Replay(id);
   if (!Replay(NextPartId(id, rollout.spec)).id.empty()) return absl::FailedPreconditionError("it has been resumed");
   const absl::Status current = CheckIsNotReplaced(rollout, world_->coordinator().view().deployments);
   if (!current.ok()) return current;

@@ -25,7 +25,9 @@ bool HasJournalRecord(const SendAction& send, const Decision& decision) {
 
 std::vector<std::string> BrokenInvariants(const Operation& operation, const Decision& decision) {
   std::vector<std::string> broken;
-  if (decision.records.empty() && decision.waits.empty()) broken.emplace_back("the operation waits without a reason");
+  if (decision.records.empty() && decision.actions.empty() && decision.waits.empty()) {
+    broken.emplace_back("the operation waits without a reason");
+  }
   for (const SendAction& send : decision.actions) {
     const auto report = [&](absl::string_view how) {
       broken.push_back(absl::StrCat("action ", send.action.id(), " is sent ", how));

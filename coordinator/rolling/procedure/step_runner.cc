@@ -67,6 +67,21 @@ void PollStopConditions(const NodeRun& run, StepContext* context) {
   if (run.step < v1::NODE_STEP_RESTORE) context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
 }
 
+// Says what TakeLock is waiting for while the operation does not hold the lock.
+StepResult WaitForLock(const Operation& operation) {
+  const absl::Duration timeout = FromProto(operation.spec.gate_deadline());
+  const absl::Time since = std::max(operation.began_at, operation.resumed_at);
+  const IssuedAction* request = nullptr;
+  for (const IssuedAction& action : operation.actions) {
+    if (action.action.has_acquire_lock() || action.action.has_renew_lock()) request = &action;
+  }
+  if (request == nullptr) return StepResult::Waiting("a DC with quorum").Until(since + timeout);
+  if (!request->ended) return StepResult::Waiting("the cluster's lock").Until(request->ReplyDeadline());
+  // TakeLock allows one timeout for the DC, and another for the CIB.
+  return StepResult::Waiting("the CIB to show who holds the cluster's lock")
+      .Until(std::max(since, request->ended_at) + 2 * timeout);
+}
+
 }  // namespace
 
 bool StepRunner::decision_is_over() const { return context_->wrote(); }
@@ -96,7 +111,7 @@ bool StepRunner::AcquireOrRenewLock() {
   const bool is_held = JudgeLock(context_->op).held;
   const LockVerdict lost =
       is_held ? KeepLock(context_) : TakeLock(FromProto(context_->op.spec.gate_deadline()), context_);
-  StepResult result = StepResult::DoneIf(is_held, "the cluster's lock");
+  StepResult result = is_held ? StepResult::Done() : WaitForLock(context_->op);
   if (decision_is_over()) result = StepResult::Recorded("a request for the lock");
   if (lost.has_value()) result = StepResult::Failed(lost->code(), lost->reason());
   return ApplyStepResult(/*node=*/"", "lock", result);

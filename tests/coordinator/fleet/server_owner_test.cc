@@ -19,7 +19,7 @@ class ServerOwnerTest : public testing::Test {
   ServerOwnerTest() {
     registry_.Expect("c");
     registry_.Expect("copy");
-    *registry_.Find("c") = RoutedView();
+    *Editable(registry_.Find("c")) = RoutedView();
     copy_.set_cluster("copy");
     for (auto& [node, address] : *copy_.mutable_addresses()) address.replace(0, 2, "11");
   }
@@ -55,7 +55,7 @@ TEST_F(ServerOwnerTest, NodesOfOneNameInTwoClustersAreTwoLoadBalancers) {
 }
 
 TEST_F(ServerOwnerTest, OfTwoStoredDescriptionsTheOneThatItLeadsToKeepsIt) {
-  *registry_.Find("copy") = RoutedView();
+  *Editable(registry_.Find("copy")) = RoutedView();
   Editable(registry_.Find("copy"))->description = copy_;
   EXPECT_NE(Problem(copy_), "");
   EXPECT_EQ(Problem(registry_.Find("c")->description), "");

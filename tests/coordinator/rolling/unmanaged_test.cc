@@ -60,6 +60,7 @@ TEST_F(UnmanagedTest, ASingleResourceCountsIfTheNodeMayGoDown) {
   task()->set_reboot(v1::REBOOT_POLICY_NEVER);
   EXPECT_EQ(Refusal(), "");
   task()->mutable_by_hand()->set_seconds(3600);
+  operation_.policy = PolicyOf(operation_.spec);
   EXPECT_THAT(Refusal(), testing::HasSubstr("db on node-01 is unmanaged"));
   operation_.spec.clear_rollout();
   operation_.spec.set_scenario(v1::SCENARIO_NODE_CRASH);

@@ -8,6 +8,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/spec.h"
 #include "tests/testing/files/fixture.h"
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "coordinator/core/core_loop.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/coordinator/fake_agents.h"
 #include "tests/testing/journal/memory_journal.h"
@@ -29,7 +30,7 @@ class DryRunDeskTest : public testing::Test {
     ClusterView view = HealthyView(SystemClock().WallNow());
     // No drill holds the cluster.
     for (auto& [name, host] : view.nodes) host.report.mutable_cib()->clear_ours();
-    *registry_.Find("c") = view;
+    *Editable(registry_.Find("c")) = view;
     agents_.on_ask = [this](const std::string&, const std::string& host, const v1::Action& action) {
       asked_.push_back(host + " " + action.id().substr(action.id().find('/') + 1));
       v1::ActionResult answer = answer_;
@@ -103,13 +104,13 @@ TEST_F(DryRunDeskTest, WhoeverIsDc) {
 }
 
 TEST_F(DryRunDeskTest, WhatTheGateWouldSay) {
-  Dc(registry_.Find("c"))->set_maintenance_mode(true);
+  Dc(Editable(registry_.Find("c")))->set_maintenance_mode(true);
   ASSERT_TRUE(DryRun(Spec(v1::SCENARIO_EVICT)).ok());
   EXPECT_THAT(response_.visits(0).gate(), ElementsAre(HasSubstr("maintenance mode")));
 }
 
 TEST_F(DryRunDeskTest, TheLockOfARunningOperationIsNoLeftover) {
-  *registry_.Find("c") = HealthyView(SystemClock().WallNow());
+  *Editable(registry_.Find("c")) = HealthyView(SystemClock().WallNow());
   ASSERT_TRUE(DryRun(Spec(v1::SCENARIO_EVICT)).ok());
   EXPECT_THAT(response_.visits(0).gate(), ElementsAre(HasSubstr("'jettyfleet restore c'")));
   response_.Clear();
@@ -133,7 +134,7 @@ TEST_F(DryRunDeskTest, WhatCouldNotBegin) {
   v1::DrillSpec spec = Spec(v1::SCENARIO_EVICT);
   spec.set_resource("other");
   EXPECT_EQ(DryRun(spec).code(), absl::StatusCode::kInvalidArgument);
-  Dc(registry_.Find("c"))->set_dc_with_quorum(v1::ANSWER_NO);
+  Dc(Editable(registry_.Find("c")))->set_dc_with_quorum(v1::ANSWER_NO);
   EXPECT_EQ(DryRun(Spec(v1::SCENARIO_EVICT)).code(), absl::StatusCode::kFailedPrecondition);
 }
 

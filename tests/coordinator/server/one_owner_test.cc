@@ -172,7 +172,7 @@ TEST(OneOwnerTest, AnAbortedApplyEndsAlsoAfterItsCoordinatorsDeath) {
   Coordinator next(state.path());
   ASSERT_TRUE(next.applies.Resume().ok());
   EXPECT_EQ(next.claims.HolderOf("c"), id) << "taken up again, to end it";
-  *next.registry.Find("c") = HealthyView(next.clock.WallNow());
+  *Editable(next.registry.Find("c")) = HealthyView(next.clock.WallNow());
   next.RunPosted();
   EXPECT_EQ(next.claims.HolderOf("c"), "");
   v1::ApplyEnded ended;

@@ -27,7 +27,7 @@ std::string Decision(const std::string& releases) {
     if (release != '-') answer.mutable_archive()->set_in_place_sha256(std::string(64, release));
   };
   std::string decision = "none";
-  CompareRelease(agents, view, CatchUpSpec({"node-03", "web", "/srv/app.war", std::string(64, 'a'), ""}),
+  CompareRelease(agents, view, CatchUpSpec({"node-03", "web", {{"/srv/app.war", std::string(64, 'a')}}, ""}),
                  [&](const absl::StatusOr<bool>& keeps) {
                    decision = !keeps.ok() ? std::string(keeps.status().message()) : *keeps ? "keep" : "replace";
                  });

@@ -42,7 +42,7 @@ class RolloutDeskTest : public testing::Test {
     ClusterView view = HealthyView(clock_.WallNow());
     view.description.mutable_resources(0)->mutable_identity()->add_archives("/srv/app.war");
     registry_.Expect("c");
-    *registry_.Find("c") = view;
+    *Editable(registry_.Find("c")) = view;
     thread_ = std::thread([this] { core_.Run(); });
   }
   ~RolloutDeskTest() override {
@@ -98,7 +98,7 @@ class RolloutDeskTest : public testing::Test {
   void JournalCatchUp(const std::string& caught_up, const std::string& before, absl::Time at, const std::string& id) {
     v1::JournalRecord began = Began();
     v1::DrillSpec* const spec = began.mutable_operation_began()->mutable_spec();
-    *spec = CatchUpSpec({caught_up, "web", "/srv/app.war", kRolledOut, ""});
+    *spec = CatchUpSpec({caught_up, "web", {{"/srv/app.war", kRolledOut}}, ""});
     spec->set_cluster("c");
     v1::JournalRecord node;
     node.mutable_node_ended()->mutable_report()->set_node(caught_up);
@@ -297,7 +297,7 @@ TEST_F(RolloutDeskTest, ARollbackThatIsAskedFor) {
     const absl::Status second = rollouts_.Rollback(request, "operator bob", &id);
     EXPECT_EQ(second.code(), absl::StatusCode::kFailedPrecondition);
     EXPECT_THAT(second.message(), HasSubstr("cluster c is in use by"));
-    EXPECT_EQ(DetailsOf(second), "") << "there is something to go back to, and not now";
+    EXPECT_EQ(RefusalCodeName(second), "RESULT_CODE_CLUSTER_IN_USE");
   });
 }
 

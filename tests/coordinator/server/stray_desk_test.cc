@@ -11,6 +11,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/coordinator/fake_agents.h"
 #include "tests/testing/journal/memory_journal.h"
@@ -29,7 +30,7 @@ class StrayDeskTest : public testing::Test {
     registry_.Expect("c");
     ClusterView view = HealthyView(SystemClock().WallNow());
     for (auto& [name, host] : view.nodes) host.report.mutable_cib()->clear_ours();
-    *registry_.Find("c") = view;
+    *Editable(registry_.Find("c")) = view;
     Record("d-0", [](v1::JournalRecord* record) { record->mutable_operation_began(); });
     Record("d-0", [](v1::JournalRecord* record) { record->mutable_operation_ended(); });
     Record("a-0", [](v1::JournalRecord* record) { record->mutable_apply_ended(); });
@@ -59,7 +60,7 @@ class StrayDeskTest : public testing::Test {
   // Lets the view change, and everything that follows happen.
   void Change(const std::function<void(ClusterView*)>& change) {
     core_.Post([&, change] {
-      change(registry_.Find("c"));
+      change(Editable(registry_.Find("c")));
       desk_.OnChanged("c");
     });
     std::promise<void> done;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/coordinator/fake_agents.h"
 #include "tests/testing/journal/memory_journal.h"
@@ -20,7 +21,7 @@ class SuspicionsTest : public testing::Test {
  protected:
   SuspicionsTest() {
     registry_.Expect("c");
-    *registry_.Find("c") = HealthyView();
+    *Editable(registry_.Find("c")) = HealthyView();
     agents_.on_observe = [this](const std::string&, const std::string& host, const v1::Observe& observe) {
       EXPECT_TRUE(observe.http());
       asked_.push_back(host);
@@ -28,7 +29,9 @@ class SuspicionsTest : public testing::Test {
     Look();
   }
   void Look(bool is_claimed = false) { suspicions_.OnChanged("c", is_claimed); }
-  v1::LbServerFact& Node01() { return *registry_.Find("c")->load_balancers.at("lb-01").report.mutable_lb_servers(0); }
+  v1::LbServerFact& Node01() {
+    return *Editable(registry_.Find("c"))->load_balancers.at("lb-01").report.mutable_lb_servers(0);
+  }
 
   Registry registry_{"uuid-1", 7, "elsewhere"};
   FakeAgents agents_;

@@ -176,6 +176,8 @@ TEST_F(WaveDeskTest, ARollbackTakesBackTheNewestPart) {
   // Resumed after the whole had ended.
   started_[paused + "-part2"] = started_[paused];
   AddMissingFields(paused + "-part2", &started_[paused + "-part2"]);
+  reports_[paused + "-part2"].set_id(paused + "-part2");
+  *reports_[paused + "-part2"].mutable_spec() = started_[paused + "-part2"];
   reports_[paused + "-part2"].set_state(v1::OPERATION_STATE_PASSED);
   v1::RollBackFleetRequest request;
   request.set_operation_id(id);
