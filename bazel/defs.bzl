@@ -110,7 +110,7 @@ def _side_by_side(name, srcs):
     parts = [
         ("echo '#line 1 \"%s/%s\"'; sed -e 's/^namespace jettyfleet {$$/namespace jettyfleet { namespace %s {/' " +
          "-e 's/^}  \\/\\/ namespace jettyfleet$$/} }/' $(location %s)") %
-        (native.package_name(), src, src[:-len(".cc")], src)
+        (native.package_name(), src, src[:-len(".cc")].replace("/", "_"), src)
         for src in srcs
     ]
     native.genrule(

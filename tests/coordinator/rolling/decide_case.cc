@@ -75,6 +75,11 @@ std::string Show(const Decision& decision) {
   return text;
 }
 
+Records With(Records records, const Records& more) {
+  records.insert(records.end(), more.begin(), more.end());
+  return records;
+}
+
 v1::JournalRecord LockIssued() { return Issued(kLock, "node-02", "", LockAction(), false, Noon()); }
 
 v1::JournalRecord Resumed(absl::Duration at) {
@@ -192,5 +197,7 @@ void ExpectDecision(const DecideCase& decide) {
   }
   EXPECT_TRUE(!decision.records.empty() || decision.wake_at.has_value());
 }
+
+TEST_P(Decides, AsExpected) { ExpectDecision(GetParam()); }
 
 }  // namespace jettyfleet

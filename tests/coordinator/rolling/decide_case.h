@@ -39,6 +39,16 @@ inline void PrintTo(const DecideCase& decide, std::ostream* out) { *out << decid
 // Decides, and expects what the case says; also what holds for every decision.
 void ExpectDecision(const DecideCase& decide);
 
+// Each instantiation of this suite is a table of cases for ExpectDecision.
+class Decides : public testing::TestWithParam<DecideCase> {};
+
+inline std::string CaseName(const testing::TestParamInfo<DecideCase>& info) { return info.param.name; }
+
+using Records = std::vector<v1::JournalRecord>;
+
+// Returns `records`, followed by `more`.
+Records With(Records records, const Records& more);
+
 // What a decision amounts to, as text: records, then traffic.
 std::string Show(const Decision& decision);
 

@@ -90,6 +90,7 @@ void ModelSite::UpdateNextNode() {
   nodes_[node].returned_at = now_;
   run.step = v1::NODE_STEP_LB_READY;
   run.entered[v1::NODE_STEP_LB_READY] = now_;
+  for (const auto& [resource, nodes] : operation.others) run.others[resource].reached[v1::NODE_STEP_HTTP_READY] = now_;
   RunSeconds(3);
   run.ended = true;
   run.ended_at = now_;

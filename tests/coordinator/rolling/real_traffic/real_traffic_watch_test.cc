@@ -282,5 +282,23 @@ TEST(RealTrafficWatch, ARestartIsReportedAndTheComparisonGoesOn) {
   EXPECT_THAT(site.Problem(), HasSubstr("node-01 answered"));
 }
 
+TEST(RealTrafficWatch, APatchNightAlsoComparesTheOtherApplications) {
+  const auto fails_when_patched = [](const ModelRequest& request) {
+    return ModelResponse{.status = request.is_updated && request.chance < 0.3 ? 500 : 200};
+  };
+  ModelSite site({.respond = fails_when_patched});
+  site.view.description.add_resources()->set_name("admin");
+  site.operation.spec.set_resource("admin");
+  site.operation.spec.set_scenario(v1::SCENARIO_ROLLOUT);
+  site.operation.spec.mutable_rollout()->mutable_task()->set_name("os-update");
+  site.operation.policy = PolicyOf(site.operation.spec);
+  site.operation.others["shop"] = {"node-01", "node-02", "node-03"};
+  site.RollOut();
+  EXPECT_EQ(site.operation.visits.size(), 1);
+  EXPECT_THAT(site.traffic.real_traffic,
+              testing::Contains(AllOf(testing::Property(&Report::resource, "shop"),
+                                      testing::Property(&Report::verdict, Report::VERDICT_WORSE))));
+}
+
 }  // namespace
 }  // namespace jettyfleet

@@ -1,0 +1,45 @@
+// Tests the decisions of the step `plan_nodes`.
+#include "tests/coordinator/rolling/decide_case.h"
+#include "tests/coordinator/rolling/records/catch_up.h"
+#include "tests/coordinator/rolling/records/rollout.h"
+
+namespace jettyfleet {
+namespace {
+
+std::vector<DecideCase> CasesInADrill() {
+  const auto nothing = [](ClusterView*) {};
+  return {
+      {"plans", {Began(), LockIssued(), EndedWith(kLock, v1::ActionResult::OUTCOME_DONE)}, nothing, kNow, "plan\n"},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(PlanNodesInADrill, Decides, testing::ValuesIn(CasesInADrill()), CaseName);
+
+std::vector<DecideCase> CasesInACatchUp() {
+  return {
+      {"planned_without_an_instance", CatchUpBegun(), HeldBack, kCatchingUp, "plan\n"},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(PlanNodesInACatchUp, Decides, testing::ValuesIn(CasesInACatchUp()), CaseName);
+
+std::vector<DecideCase> CasesInARollout() {
+  const auto nothing = Admitted;
+  Records unplanned = PlannedOnly();
+  unplanned.pop_back();
+  return {
+      {"a_spare_is_done_without", unplanned, [](ClusterView* v) { TakeInstance(v, 2); }, kLater, "plan\n"},
+      {"a_canary_that_is_none", WithCanary(unplanned, "node-09"), nothing, kLater,
+       "stop GATE: canary node-09 is not one of the nodes that would be processed\n"},
+      {"more_canaries_than_nodes", RestingAfter(unplanned, 4), nothing, kLater,
+       "stop GATE: 4 canaries are requested, but only 3 nodes would be processed\n"},
+      {"a_rollback_goes_to_nodes_without_an_instance", Back(unplanned), Die, kLater, "plan\n"},
+      {"and_to_them_first", Back(AllStaged()), Die, kLater, "enter node-01 GATE\n"},
+      {"a_rollout_over_what_dies_goes_there_too", unplanned, Die, kLater, "plan\n"},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(PlanNodesInARollout, Decides, testing::ValuesIn(CasesInARollout()), CaseName);
+
+}  // namespace
+}  // namespace jettyfleet

@@ -1,0 +1,19 @@
+// Tests the decisions of the step `switch_held_back`.
+#include "tests/coordinator/rolling/decide_case.h"
+#include "tests/coordinator/rolling/records/catch_up.h"
+
+namespace jettyfleet {
+namespace {
+
+std::vector<DecideCase> CasesInACatchUp() {
+  const auto marked = [](ClusterView* v) { HoldBack(v, kServed); };
+  return {
+      {"switched_while_it_is_down", Down(), HeldBack, kCatchingUp, "act d-1/node-03/switch/7.1 on node-03\n"},
+      {"not_when_it_is_no_longer_held_back", Down(), marked, kCatchingUp, ""},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(SwitchHeldBackInACatchUp, Decides, testing::ValuesIn(CasesInACatchUp()), CaseName);
+
+}  // namespace
+}  // namespace jettyfleet
