@@ -326,5 +326,15 @@ TEST_F(RolloutTest, APlanThatANodeRefusesEndsWithFour) {
   EXPECT_EQ(outcome.code, 4);
 }
 
+TEST_F(RolloutTest, ARefusalIsPrintedAsJsonWithItsCode) {
+  HaveHistory();
+  service().status = {grpc::StatusCode::FAILED_PRECONDITION, "it cannot go back", "RESULT_CODE_CANNOT_GO_BACK"};
+  const Outcome json = Ask({"start", "blue", "--restart", "-o", "json"});
+  EXPECT_EQ(json.code, 4);
+  EXPECT_THAT(json.out, testing::AllOf(HasSubstr("OPERATION_STATE_REFUSED"), HasSubstr("RESULT_CODE_CANNOT_GO_BACK")));
+  EXPECT_THAT(json.err, HasSubstr("it cannot go back"));
+  EXPECT_EQ(Ask({"start", "blue", "--restart"}).out, "");
+}
+
 }  // namespace
 }  // namespace jettyfleet

@@ -17,6 +17,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "docs/engine_diagram.h"
+#include "proto/codes.pb.h"
 
 namespace jettyfleet {
 namespace {
@@ -130,6 +131,17 @@ TEST(PagesTest, EveryMessageOfTheTroubleshootingPageIsPrinted) {
     }
   }
   EXPECT_GT(messages, 40);
+}
+
+TEST(PagesTest, EveryCodeIsExplained) {
+  const std::string page = Content("docs/codes.md");
+  for (const auto* const codes : {v1::ResultCode_descriptor(), v1::RemarkCode_descriptor()}) {
+    // The first value is the unspecified one.
+    for (int i = 1; i < codes->value_count(); ++i) {
+      const std::string name = codes->value(i)->name().substr(std::string("RESULT_CODE_").size());
+      EXPECT_TRUE(absl::StrContains(page, absl::StrCat("| `", name, "` |"))) << codes->value(i)->name();
+    }
+  }
 }
 
 }  // namespace

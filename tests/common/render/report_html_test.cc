@@ -78,5 +78,15 @@ TEST(ReportHtmlTest, WithoutSecondsAndNodesItSaysSo) {
   EXPECT_THAT(html, Not(HasSubstr("<svg")));
 }
 
+TEST(ReportHtmlTest, TheTimelineShowsWhatTheOperationDidBetweenNodes) {
+  v1::OperationReport report = Report();
+  v1::StepSpan* const span = report.mutable_seconds()->add_spans();
+  span->set_step("bake <time>");
+  *span->mutable_from() = report.began_at();
+  *span->mutable_to() = report.ended_at();
+  const pugi::xml_document document = Parse(RenderReportHtml(report, kNow));
+  EXPECT_EQ(document.select_nodes("//svg//rect[starts-with(title, 'bake <time>')]").size(), 1);
+}
+
 }  // namespace
 }  // namespace jettyfleet

@@ -159,5 +159,23 @@ TEST_F(ClientErrorsTest, OnlyThisClustersBackendsCountAndOnlyFreshFacts) {
   EXPECT_TRUE(errors_.Counted({}).empty());
 }
 
+TEST_F(ClientErrorsTest, ErrorsAfterTheRepairsAreCountedSeparately) {
+  Count(1000, 0, 0);
+  WasUsual(1000, 0);
+  errors_.Take(view_, "");
+  Count(2000, 300, 0);
+  errors_.Take(view_, "");
+  EXPECT_FALSE(errors_.Counted({}).contains(kAfterRepairsWindow));
+
+  errors_.SetRepairsOver(true, {});
+  Count(3000, 340, 0);
+  errors_.Take(view_, "");
+  EXPECT_EQ(errors_.Counted({}).at(kAfterRepairsWindow).errors(), 40u);
+  EXPECT_EQ(All().errors(), 340u);
+
+  errors_.SetRepairsOver(false, {});
+  EXPECT_FALSE(errors_.Counted({}).contains(kAfterRepairsWindow)) << "another node has turned out to be broken";
+}
+
 }  // namespace
 }  // namespace jettyfleet

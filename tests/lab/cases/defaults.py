@@ -1,5 +1,6 @@
 """A drill and a good rollout on all nodes, as a new user starts them: without any option, and behind the HAProxy
 configuration that `route render haproxy` prints."""
+import re
 import time
 
 from beginning import on_nodes_alike
@@ -36,6 +37,11 @@ def test_a_good_release_reaches_every_node(lab):
     report = lab.report(lab.json("rollout", "list")["operations"][-1]["id"])
     check(report["state"] == PASSED and sorted(node["node"] for node in report["nodes"]) == lab.nodes, str(report))
     nobody_felt_it(lab, report)
+    check(report["code"] == "RESULT_CODE_PASSED", str(report))
+    check(all(re.search(f"{node}: watching .* at most", rollout.out) for node in lab.nodes), str(rollout))
+    spans = lab.json("rollout", "show", report["id"], "--seconds")["seconds"]["spans"]
+    edges = [report["beganAt"], *(span[edge] for span in spans for edge in ("from", "to")), report["endedAt"]]
+    check(edges[0::2] == edges[1::2], f"the timeline has a blank stretch: {spans}")
     check(lab.versions() == {version} and same_everywhere(lab) != before, f"the nodes serve {lab.versions()}")
 
 

@@ -74,6 +74,14 @@ def counter(version, slow_ms=0):
                  "slow.jsp": _SLOW_JSP, "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
 
 
+def fails_in_long_sessions(version):
+    """The counter, which answers 500 from a session's tenth request on. No health check or smoke test gets that far."""
+    before = 'if (session.getAttribute("count") instanceof Integer && (Integer) session.getAttribute("count") >= 9) ' \
+        "{ response.sendError(500); return; }\n"
+    return _war({"index.jsp": _COUNTER_JSP.format(before=before, version=version), "health.jsp": _HEALTH_JSP,
+                 "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
+
+
 def refuses_uploads(version):
     """The counter, whose health page and start page work, and which answers every upload with 403."""
     return _war({"index.jsp": _COUNTER_JSP.format(before="", version=version), "health.jsp": _HEALTH_JSP,
