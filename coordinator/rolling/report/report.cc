@@ -96,8 +96,9 @@ v1::NodeReport BuildNodeReport(const Operation& operation, const NodeVisit& visi
   R report;
   report.set_node(visit.node);
   // The smoke test runs in the state LB_READY, but the node is not shown as ready for clients before it has passed.
-  const bool awaits_smoke_test = visit.step == v1::NODE_STEP_LB_READY && visit.HasReached(v1::NODE_STEP_HTTP_READY) &&
-                                 !IsClearedBySmokeTest(operation, view.description, visit.node, operation.spec.resource());
+  const bool awaits_smoke_test =
+      visit.step == v1::NODE_STEP_LB_READY && visit.HasReached(v1::NODE_STEP_HTTP_READY) &&
+      !IsClearedBySmokeTest(operation, view.description, visit.node, operation.spec.resource());
   report.set_step(awaits_smoke_test ? v1::NODE_STEP_HTTP_READY : visit.step);
   report.set_was_dc(WasDc(operation, visit) || visit.HasReached(v1::NODE_STEP_IS_DC));
   const absl::Time began = visit.Entered(v1::NODE_STEP_GATE);

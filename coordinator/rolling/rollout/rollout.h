@@ -53,8 +53,8 @@ std::vector<std::string> NodesToDoWithout(const Policy& policy, const v1::Cluste
 // What the version probe saw last on `node`; empty: nothing.
 std::string VersionOf(const ClusterView& view, const std::string& resource, const std::string& node);
 
-// Returns true if the node is off or in standby during a change of the release, so that the cluster's release rule keeps
-// it from serving until it has caught up.
+// Returns true if the node is off or in standby during a change of the release, so that the cluster's release rule
+// keeps it from serving until it has caught up.
 bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, const std::string& node);
 
 // Returns true if the operation has stopped for a reason that says nothing against the release, so that no rollback
