@@ -1,11 +1,13 @@
 #include <algorithm>
 #include <cstdint>
+#include <ostream>
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "common/json.h"
 #include "common/operation_name.h"
+#include "common/proto_time.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
 #include "common/render/wait_view.h"
@@ -141,6 +143,16 @@ std::string HolderOf(Session& session, const std::string& cluster) {
   return answered && response.clusters_size() == 1 ? response.clusters(0).running_operation() : "";
 }
 
+// Prints, when a line is due, that the client waits until `end` for the operation `holder` to release the cluster.
+void AnnounceWaitForCluster(const std::string& holder, absl::Time end, WaitAnnouncer* announcer, std::ostream& out) {
+  const absl::Time now = absl::Now();
+  v1::OperationReport report;
+  v1::Wait* const wait = report.add_waits();
+  wait->set_reason(absl::StrCat("waiting for ", holder, " to end"));
+  *wait->mutable_time_left() = ToProto(absl::Ceil(end - now, absl::Seconds(1)));
+  for (const std::string& line : announcer->LinesDue(report, /*has_other_output=*/false, now)) out << line << std::endl;
+}
+
 }  // namespace
 
 ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std::string& cluster,
@@ -180,17 +192,14 @@ ExitCode TellBegun(const Session& session, const google::protobuf::Message& resp
 grpc::Status StartInTurn(Session& session, InterruptWatch& interrupts, const std::string& cluster,
                          absl::Duration longest, const std::function<grpc::Status()>& start) {
   const absl::Time end = absl::Now() + longest;
-  std::string told;
+  WaitAnnouncer announcer;
   while (true) {
     const grpc::Status status = start();
     if (status.error_code() != grpc::StatusCode::FAILED_PRECONDITION || absl::Now() >= end) return status;
     std::string holder = HolderOf(session, cluster);
     if (holder.empty()) return status;
-    if (holder != told && !session.json()) {
-      session.console().out << Harmless(absl::StrCat("waiting for ", holder, " to end")) << std::endl;
-    }
-    told = holder;
     while (!holder.empty() && absl::Now() < end) {
+      if (!session.json()) AnnounceWaitForCluster(holder, end, &announcer, session.console().out);
       if (interrupts.Sleep(kLookEvery)) return status;
       holder = HolderOf(session, cluster);
     }

@@ -44,6 +44,8 @@ absl::string_view CauseName(v1::StopRequested::Cause cause) {
       return "an alert is firing";
     case v1::StopRequested::CAUSE_ALERTS_UNKNOWN:
       return "Prometheus does not answer";
+    case v1::StopRequested::CAUSE_SMOKE_TEST:
+      return "a node failed its test";
     case v1::StopRequested::CAUSE_AUDIT:
       return "an audit did not pass";
     default:
@@ -303,7 +305,7 @@ Cell EventWords(const v1::JournalRecord& event) {
     case v1::JournalRecord::kNodesPlanned:
       return {absl::StrCat("will process ", absl::StrJoin(event.nodes_planned().nodes(), ", "))};
     case v1::JournalRecord::kStepEntered:
-      return {absl::StrCat(event.step_entered().node(), ": ", StepName(event.step_entered().step()),
+      return {absl::StrCat(event.step_entered().node(), ": ", StateActivity(event.step_entered().step()),
                            OrReason(event.step_entered().remark()))};
     case v1::JournalRecord::kMilestoneReached:
       return {absl::StrCat(event.milestone_reached().node(), ": reached ", StepName(event.milestone_reached().step()),

@@ -119,9 +119,28 @@ absl::string_view StepName(v1::NodeStep step) {
   }
 }
 
+absl::string_view StateActivity(v1::NodeStep state) {
+  switch (state) {
+    case v1::NODE_STEP_CLUSTER_START:
+      return "starting";
+    case v1::NODE_STEP_UNIT_ACTIVE:
+      return "starting its unit";
+    case v1::NODE_STEP_PORT_BOUND:
+      return "opening its port";
+    case v1::NODE_STEP_HTTP_READY:
+      return "checking its health";
+    case v1::NODE_STEP_LB_READY:
+      return "returning to rotation";
+    case v1::NODE_STEP_CLUSTER_IDLE:
+      return "settling";
+    default:
+      return StepName(state);
+  }
+}
+
 std::string StepText(const v1::NodeReport& node) {
   const std::string task = node.step() == v1::NODE_STEP_LEAVE ? TaskPhaseText(node.maintenance()) : "";
-  return task.empty() ? std::string(StepName(node.step())) : task;
+  return task.empty() ? std::string(StateActivity(node.step())) : task;
 }
 
 bool HasEnded(v1::OperationState state) {

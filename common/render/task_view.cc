@@ -24,7 +24,7 @@ bool WaitsForReboot(const Fact& task) {
 Cell TaskCell(const v1::OperationReport& report, const v1::NodeReport& node) {
   const Fact& task = node.maintenance();
   if (task.phase() == Fact::PHASE_UNSPECIFIED) {
-    if (node.step() != v1::NODE_STEP_WAITING) return {std::string(StepName(node.step())), Tone::kUnknown};
+    if (node.step() != v1::NODE_STEP_WAITING) return {std::string(StateActivity(node.step())), Tone::kUnknown};
     return {HasEnded(report.state()) ? "not started" : "waiting", Tone::kFaint};
   }
   // Who has it, until when and why, stands above and in `status`.

@@ -250,7 +250,8 @@ TEST_F(CliTest, ADrillMayWaitForWhatIsRunning) {
   EXPECT_THAT(refused.err, HasSubstr("d-9 is running"));
   const Outcome waited = Ask({"drill", "start", "--scenario", "evict", "--detach", "--wait", "1m"});
   EXPECT_EQ(waited.code, 0) << waited.err;
-  EXPECT_THAT(waited.out, AllOf(HasSubstr("waiting for d-9 to end"), HasSubstr("drill d-1 has begun")));
+  EXPECT_THAT(waited.out,
+              AllOf(HasSubstr("waiting for d-9 to end, at most 1m more"), HasSubstr("drill d-1 has begun")));
   EXPECT_EQ(Ask({"drill", "start", "--scenario", "all", "--wait", "1m"}).code, 2);
   EXPECT_EQ(Ask({"drill", "start", "--scenario", "evict", "--selector", "env=prod", "--wait", "1m"}).code, 2);
 }

@@ -35,7 +35,7 @@ std::string UnitSeen(const ClusterView& view, const std::string& node, const v1:
   const HostView* const host = ConnectedNode(view, node);
   const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, resource);
   if (unit == nullptr || unit->active_state().empty()) return "";
-  return absl::StrCat("it is ", unit->active_state(), ", ", unit->sub_state());
+  return absl::StrCat("its unit is ", unit->active_state(), ", ", unit->sub_state());
 }
 
 std::string PortsSeen(const HostView* host, const v1::ResourceDescription& resource) {
@@ -138,7 +138,7 @@ std::string WhyNotLeft(const Operation& operation, const ClusterView& view, cons
     return absl::StrCat("its instance was not reported as stopped", within, ": ", seen, still_there);
   }
   if (!there.empty()) return absl::StrCat("not all resources left the node", within, still_there);
-  if (operation.SwitchOn(visit.node).was_requested) {
+  if (operation.ReleaseSwitchOf(visit.node).was_requested) {
     return absl::StrCat("its instance has stopped, but the release switch was not confirmed", within);
   }
   const std::vector<HeldServer> servers = ServersToHold(operation, view, visit);

@@ -54,14 +54,15 @@ StepResult AwaitEndOfBake(const std::vector<const NodeRun*>& runs, absl::Time en
   const TrafficView& traffic = context.input.traffic;
   const std::optional<AwaitedRealTraffic>& awaited = traffic.real_traffic_awaits;
   if (awaited.has_value() && context.now < end + kLongerForRealTraffic) {
-    return StepResult::Watching(awaited->is_suspect ? "real traffic, which looks worse than on the other nodes"
-                                                    : "real traffic")
+    return StepResult::Watching(awaited->is_suspect
+                                    ? "real traffic, to see whether a difference from the other nodes is chance"
+                                    : "real traffic")
         .OnNode(awaited->node)
         .WithProgress(awaited->requests, awaited->needed, "requests")
         .Until(end + kLongerForRealTraffic);
   }
   if (context.now < end) {
-    return StepResult::Watching("for the bake time")
+    return StepResult::Watching("its health during the bake time")
         .OnNode(absl::StrJoin(runs, ", ", [](std::string* out, const NodeRun* run) { out->append(run->node); }))
         .Until(end);
   }

@@ -26,7 +26,7 @@ const WaitCase kCases[] = {
        Node(v).mutable_units(0)->set_active_state("inactive");
        Node(v).mutable_units(0)->set_sub_state("dead");
      },
-     "the cluster to start its instance (it is inactive, dead)"},
+     "the cluster to start its instance (its unit is inactive, dead)"},
     {"cluster_runs_it_elsewhere", v1::NODE_STEP_CLUSTER_START,
      [](ClusterView* v) {
        v->description.mutable_resources(0)->set_clone_max(2);
@@ -39,7 +39,7 @@ const WaitCase kCases[] = {
        Node(v).mutable_units(0)->set_active_state("activating");
        Node(v).mutable_units(0)->set_sub_state("start");
      },
-     "its unit to be active (it is activating, start)"},
+     "its unit to be active (its unit is activating, start)"},
     {"unit_unknown", v1::NODE_STEP_UNIT_ACTIVE, [](ClusterView* v) { Node(v).clear_units(); },
      "its unit to be active (not reported)"},
     {"port_free", v1::NODE_STEP_PORT_BOUND,
