@@ -97,7 +97,8 @@ class Session {
     return status.ok() ? then(response) : FailMutation(status, look);
   }
 
-  // Makes a call that begins an operation. The exit code is that of `then(response)`, or of FailToStart.
+  // Sends a request that begins an operation. Returns `then(response)` if it is accepted, and otherwise what
+  // FailToStart returns.
   template <typename Stub, typename Request, typename Response, typename Then>
   ExitCode Start(Rpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, absl::string_view look,
                  Then then) const {
@@ -135,7 +136,8 @@ class Session {
   // For calls that change something: an answer that did not come does not mean that nothing was done; `look` is the
   // command that shows it.
   ExitCode FailMutation(const grpc::Status& status, absl::string_view look) const;
-  // Does the same for a request to begin an operation. With `-o json`, a refusal is also printed with its code.
+  // Reports a failed request to begin an operation, as FailMutation does. With `-o json`, it also prints a refusal and
+  // its code as JSON.
   ExitCode FailToStart(const grpc::Status& status, absl::string_view look) const;
 
  private:

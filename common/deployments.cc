@@ -38,8 +38,8 @@ bool IsUnfinished(const v1::ReleaseStatus& release) {
 }
 
 absl::StatusOr<std::string> ChooseDeploymentToRollBack(const v1::ListOperationsResponse& rollouts) {
-  // This maps each undone deployment to its rollback, by the id of the part that the rollback names and of the first
-  // part.
+  // The map leads from the id of an undone rollout to its rollback. A rollout that was resumed is entered under the id
+  // that the rollback names, and under the id that it first had.
   std::map<std::string, std::string> rollbacks;
   bool is_newest = true;
   std::string already_undone;

@@ -12,8 +12,8 @@
 namespace jettyfleet {
 namespace {
 
-// Continuations were named "ID-part2", "ID-part3" and so on, and the retries of a rollback "ID-try2".
-std::optional<v1::Predecessor> PredecessorNamedBy(const std::string& id, const std::string& suffix) {
+// Earlier versions named a resumed rollout "ID-part2", "ID-part3" and so on, and a retried rollback "ID-try2".
+std::optional<v1::Predecessor> PredecessorFromId(const std::string& id, const std::string& suffix) {
   const std::size_t at = id.rfind(suffix);
   uint32_t position = 0;
   if (at == std::string::npos || !absl::SimpleAtoi(id.substr(at + suffix.size()), &position) || position < 2) {
@@ -27,8 +27,9 @@ std::optional<v1::Predecessor> PredecessorNamedBy(const std::string& id, const s
   return predecessor;
 }
 
-// A purpose was "OPERATION/NODE/WHAT", and a lease's id "jettyfleet-OPERATION-NODE" with an optional suffix.
-v1::ActionIssued::Role RoleNamedBy(const std::string& operation_id, const v1::ActionIssued& issued) {
+// In earlier versions, an action's id began with "OPERATION/NODE/WHAT", and a lease's id was
+// "jettyfleet-OPERATION-NODE" with an optional suffix.
+v1::ActionIssued::Role RoleFromActionId(const std::string& operation_id, const v1::ActionIssued& issued) {
   const std::string what = issued.purpose().substr(issued.purpose().rfind('/') + 1);
   if (absl::StartsWith(what, "renew-")) return v1::ActionIssued::ROLE_RENEWAL;
   if (absl::StartsWith(what, "keep-")) return v1::ActionIssued::ROLE_KEEP_OUT;
@@ -38,8 +39,9 @@ v1::ActionIssued::Role RoleNamedBy(const std::string& operation_id, const v1::Ac
   return is_inherited ? v1::ActionIssued::ROLE_TAKE_OVER : v1::ActionIssued::ROLE_ORDINARY;
 }
 
-// Only the remarks that a later rollback makes outdated need a code.
-v1::RemarkCode CodeNamedBy(const std::string& remark) {
+// Returns the code of a remark that an earlier version has stored. Only remarks about a possible rollback are
+// recognized, because the report hides those once a rollback has ended.
+v1::RemarkCode CodeFromRemarkText(const std::string& remark) {
   if (absl::StrContains(remark, "now restores the previous archive")) return v1::REMARK_CODE_ROLLBACK_FOLLOWS;
   if (absl::StartsWith(remark, "the rollout is paused")) return v1::REMARK_CODE_PAUSED_AFTER_FAILURE;
   if (absl::StrContains(remark, "restores the previous archive")) return v1::REMARK_CODE_ROLLBACK_POSSIBLE;
@@ -51,8 +53,8 @@ v1::RemarkCode CodeNamedBy(const std::string& remark) {
 void AddMissingFields(const std::string& operation_id, v1::DrillSpec* spec) {
   if (!spec->has_rollout() || spec->rollout().has_continues() || spec->rollout().has_retries()) return;
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
-  if (const auto part = PredecessorNamedBy(operation_id, "-part")) *rollout->mutable_continues() = *part;
-  if (const auto attempt = PredecessorNamedBy(operation_id, "-try")) *rollout->mutable_retries() = *attempt;
+  if (const auto part = PredecessorFromId(operation_id, "-part")) *rollout->mutable_continues() = *part;
+  if (const auto attempt = PredecessorFromId(operation_id, "-try")) *rollout->mutable_retries() = *attempt;
   if (!rollout->rolls_back().empty() && absl::StartsWith(operation_id, rollout->rolls_back() + "-back")) {
     rollout->set_is_automatic(true);
   }
@@ -62,7 +64,7 @@ void AddMissingFields(const std::string& operation_id, v1::ActionIssued* issued)
   if (issued->role() != v1::ActionIssued::ROLE_UNSPECIFIED) return;
   const std::string& id = issued->action().id();
   issued->set_purpose(id.substr(0, id.rfind('/')));
-  issued->set_role(RoleNamedBy(operation_id, *issued));
+  issued->set_role(RoleFromActionId(operation_id, *issued));
 }
 
 void AddMissingFields(v1::StopRequested* stop) {
@@ -73,7 +75,7 @@ void AddMissingFields(v1::ResultCode stop_code, v1::OperationEnded* end) {
   if (end->code() != v1::RESULT_CODE_UNSPECIFIED) return;
   end->set_code(end->state() == v1::OPERATION_STATE_PASSED ? v1::RESULT_CODE_PASSED : stop_code);
   end->clear_remark_codes();
-  for (const std::string& remark : end->remarks()) end->add_remark_codes(CodeNamedBy(remark));
+  for (const std::string& remark : end->remarks()) end->add_remark_codes(CodeFromRemarkText(remark));
 }
 
 void AddMissingFields(v1::FleetPart* part) {

@@ -14,7 +14,7 @@ struct CodeAndCause {
   v1::StopRequested::Cause cause;
 };
 
-// The first code of each cause is its general one.
+// For each cause, the first row has the least specific code, which GeneralCodeOf returns.
 constexpr CodeAndCause kCauses[] = {
     {v1::RESULT_CODE_GATE_CLOSED, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_CLUSTER_IN_USE, v1::StopRequested::CAUSE_GATE},

@@ -10,10 +10,10 @@
 
 namespace jettyfleet {
 
-// Returns the category of `code`, which is all that earlier versions know of a stop.
+// Returns the broader cause to which `code` belongs. Earlier versions record only that cause when an operation stops.
 v1::StopRequested::Cause CauseOf(v1::ResultCode code);
 
-// Returns the least specific code of that category.
+// Returns the least specific of the codes that belong to `cause`.
 v1::ResultCode GeneralCodeOf(v1::StopRequested::Cause cause);
 
 v1::StopRequested MakeStop(v1::ResultCode code, std::string reason);
@@ -23,7 +23,8 @@ v1::Remark MakeRemark(v1::RemarkCode code, std::string text);
 // Returns a FailedPrecondition error that carries `code`.
 absl::Status RefusalError(v1::ResultCode code, absl::string_view message);
 
-// Returns the name of the code that RefusalError has attached, or "". It reaches clients as gRPC's error details.
+// Returns the name of the code that RefusalError has attached, or "" if there is none. The coordinator sends that name
+// to clients in gRPC's error details.
 std::string RefusalCodeName(const absl::Status& status);
 
 // Returns the code of that name, or RESULT_CODE_REQUEST_REFUSED if the name is empty or unknown.

@@ -176,7 +176,7 @@ class Parts final : public Coordinator {
     operations_.set_version_source(std::bind_front(&NodeVersions::ChangeOf, &versions_));
     fleet_.set_status_filler([this](const ClusterView& view, v1::ClusterStatus* status) {
       status->set_operation_paused(operations_.IsPaused(view.cluster));
-      for (v1::Wait& wait : operations_.WaitsOn(view.cluster)) *status->add_waits() = std::move(wait);
+      for (v1::Wait& wait : operations_.CurrentWaits(view.cluster)) *status->add_waits() = std::move(wait);
       versions_.FillDeployedVersions(view, status);
       versions_.FillReleases(view, status);
     });

@@ -100,7 +100,8 @@ class Drawing {
                           anchor, style, HtmlText(text));
   }
 
-  // This row also covers the time in which no node is worked on, such as a bake time or a pause.
+  // Draws the timeline's first row, with the steps of the whole operation. That row also covers the time in which no
+  // node is worked on, such as a bake time or a pause.
   void AddOperation() {
     if (report_.seconds().spans().empty()) return;
     Text(kLeft - 8, y_ + kRow / 2 + 4, "end", OperationNoun(report_.spec()));

@@ -10,7 +10,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr absl::Duration kSilenceBeforeNewReason = absl::Seconds(2);
-// Reports arrive about once a second.
+// The client gets a report about once a second, so repeating after 8 s keeps every silence below 10 s.
 constexpr absl::Duration kSilenceBeforeRepeat = absl::Seconds(8);
 
 std::string WaitLine(const v1::Wait& wait) {
@@ -35,7 +35,7 @@ std::vector<std::string> WaitAnnouncer::LinesDue(const v1::OperationReport& repo
   std::vector<std::string> reasons;
   for (const v1::Wait& wait : report.waits()) reasons.push_back(absl::StrCat(wait.node(), ": ", wait.reason()));
   const bool is_new = reasons != announced_reasons_;
-  // A pause may last for days, and nobody takes it for a hang.
+  // A pause is announced only once, because it may last for days.
   const bool repeats = report.state() != v1::OPERATION_STATE_PAUSED && now - last_output_at_ >= kSilenceBeforeRepeat;
   if (reasons.empty() || !(repeats || (is_new && now - last_output_at_ >= kSilenceBeforeNewReason))) return {};
   last_output_at_ = now;

@@ -13,11 +13,12 @@ namespace jettyfleet {
 // Returns one line for each wait, such as "node-02: watching real traffic, 120 of 200 requests, at most 1m20s more".
 std::vector<std::string> WaitLines(const google::protobuf::RepeatedPtrField<v1::Wait>& waits);
 
-// Decides when a log of an operation's progress gets a line about its waits. Short waits get none, and a long one is
-// repeated so that the log is never silent for ten seconds.
+// Decides when the client prints what an operation is waiting for. Short waits are not printed, and a long one is
+// repeated so that the client is never silent for ten seconds.
 class WaitAnnouncer {
  public:
-  // Call this for each report. `has_other_output` says that the log has got other lines for it.
+  // Returns the lines to print for `report`, if any are due. Call it for every report, with `has_other_output` set if
+  // the client has just printed other lines.
   std::vector<std::string> LinesDue(const v1::OperationReport& report, bool has_other_output, absl::Time now);
 
  private:

@@ -55,8 +55,8 @@ class ClientErrors {
   // come from connections that outlasted its drain. Calling it again for the same node changes nothing.
   void ExpectCutConnections(const std::string& node, uint64_t count) { cuts_left_.emplace(node, count); }
 
-  // Call this before Take. While `are_over` is true, Take also counts in kAfterRepairsWindow, which starts anew
-  // otherwise. `sent` is the test traffic so far.
+  // Says whether all broken nodes serve again. While they do, Take also counts errors under the name
+  // kAfterRepairsWindow; passing false discards that count. `sent` is the test traffic so far.
   void SetRepairsOver(bool are_over, const TrafficWindows& sent);
 
   // By window; empty: no load balancer counts. `sent` is the test traffic of the same windows.
@@ -90,7 +90,7 @@ class ClientErrors {
   const absl::Time began_;
   std::map<std::string, Backend> backends_;  // by "HOST/BACKEND"
   std::map<std::string, Window> windows_;
-  // This is the test traffic from before kAfterRepairsWindow began. It is empty while there is no such window.
+  // This holds the test traffic's totals at the moment when the repairs ended. It is empty until then.
   std::optional<v1::TrafficSummary> sent_before_repairs_ended_;
   std::map<std::string, uint64_t> cuts_left_;  // by node
 };

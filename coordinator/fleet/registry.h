@@ -66,7 +66,8 @@ class Registry {
     Cluster(cluster).start_times = std::move(times);
   }
 
-  // These four change the member of the same name in the cluster's view. They do nothing if the cluster is unknown.
+  // Each of the following functions changes one member of the cluster's view, and does nothing if the cluster is
+  // unknown.
   void SetUrlLogins(const std::string& cluster, std::map<std::string, std::string> logins);
   void SetPassedDrills(const std::string& cluster, std::vector<v1::DrillPass> passes);
   void SetNewReleases(const std::string& cluster, std::map<std::string, ClusterView::NewRelease> releases);

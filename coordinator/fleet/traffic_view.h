@@ -31,7 +31,8 @@ struct AwaitedRealTraffic {
   std::string node;
   // The node looks worse than the others, and more requests have to show whether it is.
   bool is_suspect = false;
-  // The node has had `requests` of the `needed` ones. Both are 0 for a suspect node.
+  // The node has answered `requests` real requests, and the comparison needs `needed`. Both are 0 if `is_suspect` is
+  // set.
   uint64_t requests = 0;
   uint64_t needed = 0;
 };
@@ -46,11 +47,11 @@ struct TrafficView {
   // What real clients got, by the same windows; empty: no load balancer counts.
   std::map<std::string, v1::ClientsReport> clients;
   std::vector<ProbeUser> users;
-  // This has the users of the other applications' probes, by resource.
+  // This maps each other application to the simulated users of its traffic probe.
   std::map<std::string, std::vector<ProbeUser>> other_users;
   // These compare each node that a rollout has updated with the old release, in the order of the updates.
   std::vector<v1::RealTrafficReport> real_traffic;
-  // This is empty if waiting would not help the comparison.
+  // This is set while the comparison of real traffic needs more requests, so that the bake time is extended.
   std::optional<AwaitedRealTraffic> real_traffic_awaits;
 };
 

@@ -21,7 +21,8 @@ namespace jettyfleet {
 std::string CibLeaseId(const std::string& operation_id, const std::string& node);
 // "jettyfleet-OPERATION-NODE-ip": the `index`th rule that keeps a virtual IP off the node.
 std::string AddressLeaseId(const std::string& operation_id, const std::string& node, int index);
-// An entry in the CIB has no place for its owner but its id, so the next two functions decode that.
+// An entry in the CIB stores its owner only as a part of its id, so OperationOf and IsAddressBanOf have to parse that
+// id.
 
 // Returns true if the entry keeps a virtual IP off a node for that operation, whose id may be empty.
 bool IsAddressBanOf(const v1::CibEntryFact& entry, const std::string& operation_id);

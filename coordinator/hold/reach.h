@@ -58,7 +58,8 @@ struct Decision {
   std::vector<TrafficCommand> traffic;
   // Decide again then at the latest, even if nothing changed.
   std::optional<absl::Time> wake_at;
-  // These say what the operation is waiting for. They are complete only in a decision without records.
+  // The list says what the operation is waiting for. It may be incomplete if the decision has records, because a
+  // decision ends at the first step that records something.
   std::vector<v1::Wait> waits;
   // The trace explains the decision in the debug log.
   std::vector<TraceEntry> trace;

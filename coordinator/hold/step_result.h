@@ -15,12 +15,12 @@
 
 namespace jettyfleet {
 
-// Holds what operators are told about a waiting step, apart from what it waits for.
+// Holds the node, the progress and the time limit that operators see beside a waiting step's reason.
 struct WaitDetails {
   absl::string_view verb = "waiting for";
-  // This names the node that a step of the whole operation waits for, if there is one.
+  // A step that runs once for the whole operation can name here the node that it is waiting for.
   std::string node;
-  // These three give the progress, such as 120 of 200 "requests". `needed` is 0 if nothing is counted.
+  // The progress is `done` of `needed` in `unit`, such as 120 of 200 "requests". `needed` is 0 if nothing is counted.
   uint32_t done = 0;
   uint32_t needed = 0;
   absl::string_view unit;
@@ -48,11 +48,12 @@ class [[nodiscard]] StepResult {
 
   // Returns a result that says that the work is finished. The journal stores `remark` with the node's next transition.
   static StepResult Done(std::string remark = "") { return {State::kDone, "", std::move(remark)}; }
-  // Operators read `for_what` after the words "waiting for", as in "the instance to stop".
+  // Returns a waiting result, which operators see as "waiting for" followed by `for_what`.
   static StepResult Waiting(absl::string_view for_what) { return {State::kWaiting, "", std::string(for_what)}; }
-  // Does the same as Waiting for a step that observes on purpose. Operators read `what` after the word "watching".
+  // Returns a waiting result for a planned observation, which operators see as "watching" followed by `what`.
   static StepResult Watching(absl::string_view what);
-  // The text is for the debug log. It must be a literal, because it is not copied.
+  // Returns a result that says that the step has added a record. `what` is for the debug log, and must be a literal
+  // because it is not copied.
   static StepResult Recorded(absl::string_view what) { return {State::kRecorded, what, ""}; }
   static StepResult DoneIf(bool done, absl::string_view waits_for) { return done ? Done() : Waiting(waits_for); }
   static StepResult Failed(v1::ResultCode code, std::string reason);
@@ -60,11 +61,11 @@ class [[nodiscard]] StepResult {
   static StepResult EndNode(v1::NodeReport report);
   static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
 
-  // These three add details to a result that is Waiting. They have no effect on any other.
+  // Until, WithProgress and OnNode add details to a waiting result. The details of any other result are ignored.
 
-  // Says that the wait ends by `deadline`, one way or the other. The earliest of several deadlines counts.
+  // Says that the step will have finished or failed by `deadline`. The earliest of several deadlines counts.
   StepResult Until(absl::Time deadline) &&;
-  // `unit` must be a literal.
+  // Says how far the wait has got. `unit` must be a literal, because it is not copied.
   StepResult WithProgress(uint64_t done, uint64_t needed, absl::string_view unit) &&;
   StepResult OnNode(const std::string& node) &&;
 

@@ -17,8 +17,8 @@ Decision Decide(const Operation& operation, const ClusterView& view, const Opera
 
 struct Procedure;
 
-// Does the same as Decide, but follows `procedure` instead of the operation's row in the table. Tests add steps this
-// way.
+// Does the same as Decide, but follows `procedure` instead of the operation's row in the table. Tests use it to insert
+// a step of their own.
 Decision DecideWithProcedure(const Procedure& procedure, const Operation& operation, const ClusterView& view,
                              const OperationInput& input, absl::Time now);
 

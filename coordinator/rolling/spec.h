@@ -19,7 +19,8 @@ void FillDefaults(const ClusterView& view, v1::DrillSpec* spec);
 // InvalidArgument names the field, what is wrong with it and what it may be.
 absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::DrillSpec& spec);
 
-// Returns true if both do the same work on each node: the same scenario, task or kind of rollout of the same resource.
+// Returns true if two specifications ask for the same work on each node: the same scenario, task or kind of rollout of
+// the same resource.
 bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other);
 
 }  // namespace jettyfleet

@@ -43,8 +43,16 @@ TEST(BudgetAfterRepair, TheFailuresOfTheOutageStopNothing) {
               testing::ElementsAre(HasCode(v1::RESULT_CODE_PASSED)));
 }
 
-TEST(BudgetAfterRepair, FailuresInTheBakeTimeStopTheRolloutAndRollItBack) {
+TEST(BudgetAfterRepair, TheOnlyRepairedNodeIsTakenOutAndDoesNotGetItsBrokenReleaseBack) {
   const std::vector<v1::OperationEnded> ends = RunRollout({.sick = {"node-01"}, .decide = DecideWithFailuresInBake});
+  ASSERT_THAT(ends, testing::ElementsAre(HasCode(v1::RESULT_CODE_BUDGET_EXCEEDED)));
+  EXPECT_THAT(ends[0].kept_out(), testing::ElementsAre("node-01"));
+  EXPECT_THAT(ends[0].remark_codes(), testing::Contains(v1::REMARK_CODE_ROLLBACK_OMITTED));
+}
+
+TEST(BudgetAfterRepair, ARollbackFollowsIfARepairedNodeStillHasClients) {
+  const std::vector<v1::OperationEnded> ends =
+      RunRollout({.sick = {"node-01", "node-02"}, .decide = DecideWithFailuresInBake});
   ASSERT_FALSE(ends.empty());
   EXPECT_EQ(ends[0].code(), v1::RESULT_CODE_BUDGET_EXCEEDED);
   EXPECT_THAT(ends[0].remark_codes(), testing::Contains(v1::REMARK_CODE_ROLLBACK_FOLLOWS));

@@ -199,7 +199,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {
-    if (operation.SwitchOn(node).is_pending) return StepResult::Waiting("a node to finish switching releases");
+    if (operation.ReleaseSwitchOf(node).is_pending) return StepResult::Waiting("a node to finish switching releases");
   }
 
   const CleanupPlan plan = PlanCleanup(run, *context);

@@ -36,7 +36,8 @@ class StepTimeline {
     edges_[to].closing.emplace_back(layer, step);
   }
 
-  // Returns the steps that count, in their order. Neighbouring spans of one step are joined.
+  // Returns which step each stretch of time is attributed to, in chronological order. Adjacent stretches of one step
+  // are joined.
   std::vector<TimedSpan> Spans() const {
     std::vector<TimedSpan> spans;
     std::multiset<Label> open;

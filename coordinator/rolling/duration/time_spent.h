@@ -39,7 +39,8 @@ enum class TimedStep {
 // nothing for an operation that still runs.
 std::map<TimedStep, absl::Duration> TimeByStep(const Operation& operation);
 
-// Returns the same steps in the order in which they took place. Those of a running operation reach until `now`.
+// Returns the operation's steps in chronological order, each with its start and end. For a running operation, the last
+// one ends at `now`.
 std::vector<v1::StepSpan> StepSpans(const Operation& operation, absl::Time now);
 
 std::vector<v1::TimeSpent> ReportTimeSpent(const Operation& operation);

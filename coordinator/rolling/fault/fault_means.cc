@@ -20,7 +20,7 @@ std::string Missing(absl::string_view what, const v1::FaultMean& mean) {
 }
 
 // Returns what the node lacks for the fault, or "" if it has everything.
-std::string FindMissingMeans(const ScenarioTraits& fault, const Policy& policy, const v1::FaultMeans& means) {
+std::string FindMissingPrerequisite(const ScenarioTraits& fault, const Policy& policy, const v1::FaultMeans& means) {
   std::string missing;
   if (fault.needs_session_store) missing = Missing("a session store", means.store());
   if (fault.needs_disk_to_fill) missing = Missing("a disk to fill", means.disk());
@@ -117,7 +117,7 @@ StepResult CheckFaultCapabilities(const NodeRun& run, StepContext* context) {
   if (!policy.may_fence && !policy.slows_stop && !fault.needs_packet_filter && !needs_inspection)
     return StepResult::Done();
   if (const v1::FaultMeans* const means = FaultMeansOf(run, context->op)) {
-    const std::string missing = FindMissingMeans(fault, policy, *means);
+    const std::string missing = FindMissingPrerequisite(fault, policy, *means);
     if (missing.empty()) return StepResult::Done();
     return StepResult::Failed(v1::RESULT_CODE_UNSAFE_SETUP,
                               absl::StrCat("this scenario is not possible on node ", run.node, ": ", missing));

@@ -37,7 +37,7 @@ enum class GateScope {
 std::vector<GateProblem> JudgeGate(const Operation& operation, const ClusterView& view, const std::string& node,
                                    GateScope scope, absl::Time since, absl::Time now);
 
-// Returns the problem that Describe names first. `problems` must not be empty.
+// Returns the most important of `problems`, which Describe names first. `problems` must not be empty.
 const GateProblem& MainProblem(const std::vector<GateProblem>& problems);
 
 // The first problems in one line.

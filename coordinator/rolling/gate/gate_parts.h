@@ -64,7 +64,8 @@ class GateParts {
   bool HoldsOutAlong(const v1::CibEntryFact& entry) const;
 };
 
-// The gate of an operation that mends its nodes (repair/repair.h).
+// Returns the problems that keep a node under repair in service. This gate is more lenient than the usual one
+// (repair/repair.h).
 std::vector<GateProblem> JudgeRepairGate(const Operation& operation, const ClusterView& view, const std::string& node,
                                          GateScope scope, absl::Time since, absl::Time now);
 

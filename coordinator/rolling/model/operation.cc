@@ -68,7 +68,7 @@ bool Operation::IsBeforeFirstBaseline() const {
                       [](const NodeRun& run) { return run.ended || run.step >= v1::NODE_STEP_BASELINE; });
 }
 
-const ReleaseSwitch& Operation::SwitchOn(const std::string& node) const {
+const ReleaseSwitch& Operation::ReleaseSwitchOf(const std::string& node) const {
   static constexpr ReleaseSwitch kNone;
   const auto found = switches.find(node);
   return found == switches.end() ? kNone : found->second;

@@ -1,5 +1,5 @@
-// Defines the state of an operation, which procedure/apply.h builds from its journal records. It has no clock and no
-// I/O.
+// Defines the state of an operation, which procedure/apply.h builds from its journal records. Nothing here reads a
+// clock or does I/O.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_MODEL_OPERATION_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_MODEL_OPERATION_H_
 
@@ -27,12 +27,13 @@ struct Milestones {
   // This names the spare node on which the instance stays. It is empty if the instance has not moved.
   std::string instance_went_to;
 
-  // Returns InfinitePast if the milestone was not reached.
+  // Returns when the milestone was reached, or InfinitePast if it was not.
   absl::Time Reached(v1::NodeStep milestone) const;
   bool HasReached(v1::NodeStep milestone) const { return reached.contains(milestone); }
 };
 
-// Describes one node's pass through a procedure. The inherited milestones are those of the operation's own resource.
+// Describes one node's pass through a procedure. The milestones in the base class are those of the resource that the
+// operation is about.
 struct NodeRun : Milestones {
   std::string node;
   // This names the first node of the group that is taken out together with this one. It is empty for that node itself.
@@ -44,11 +45,11 @@ struct NodeRun : Milestones {
   std::map<v1::NodeStep, absl::Time> entered;
   // This maps each other resource that has to leave the node to its milestones.
   std::map<std::string, Milestones> others;
-  // These hold the cluster's state before the node was touched, Pacemaker's prediction, and the audit's findings.
+  // The audit compares the cluster with this state, which was recorded before the node was touched.
   std::optional<v1::AuditBaseline> audit_baseline;
   std::optional<v1::PredictedTransition> predicted;
   std::optional<v1::AuditEnded> audit;
-  // This many connections were still open when the drain gave up.
+  // This counts the connections that were still open when the drain stopped waiting for them.
   uint32_t open_connections = 0;
   bool ended = false;
   absl::Time ended_at = absl::InfiniteFuture();
@@ -58,13 +59,13 @@ struct NodeRun : Milestones {
   bool was_broken() const { return health != v1::NODE_HEALTH_UNSPECIFIED; }
   // Returns the name of the group's first node, which identifies the nodes that are taken out together.
   const std::string& Group() const { return along_with.empty() ? node : along_with; }
-  // Returns InfinitePast if the node has not entered the state.
+  // Returns when the node first entered the state, or InfinitePast if it has not.
   absl::Time Entered(v1::NodeStep state) const;
   // Returns the milestones of another resource, which are empty if nothing was observed of it.
   const Milestones& Other(const std::string& resource) const;
 };
 
-// Older code calls a node's run a visit.
+// NodeVisit is an older name for NodeRun. New code uses NodeRun.
 using NodeVisit = NodeRun;
 
 // Summarizes the operation's attempts to put the release in place on one node.
@@ -85,18 +86,19 @@ struct Operation : ActBook {
   // This is a copy of the policy in the operation's row of the table of procedures.
   Policy policy;
 
-  // The following four members are empty until the step `plan_nodes` has set `planned`.
+  // The step `plan_nodes` sets this flag, and fills in `nodes`, `instance_nodes`, `absent_nodes` and `others`.
   bool planned = false;
   // The operation has to work on these nodes.
   std::vector<std::string> nodes;
   // These nodes ran an instance when the operation was planned.
   std::vector<std::string> instance_nodes;
-  // These nodes ran no instance then, and the operation goes on without them.
+  // These nodes ran no instance when the operation was planned, and the operation goes on without them.
   std::vector<std::string> absent_nodes;
-  // This maps each other application that has to leave the nodes to where its instances ran then.
+  // This maps each other application that has to leave the nodes to the nodes on which it ran when the operation was
+  // planned.
   std::map<std::string, std::set<std::string>> others;
 
-  // The runs are in the order in which they began.
+  // This has one entry for each node that the operation has begun to work on, in that order.
   std::vector<NodeRun> visits;
   // This has an entry for each node on which a switch of the release was requested.
   std::map<std::string, ReleaseSwitch> switches;
@@ -104,20 +106,20 @@ struct Operation : ActBook {
   std::optional<v1::AlertBaselineTaken> alert_baseline;
   std::optional<v1::AlertsUnwatched> alerts_unwatched;
   std::vector<v1::UnitFailure> unit_failures;
-  // These two describe the final audit, which follows the last node.
+  // The final audit, which follows the last node, began at this time. `audit` has its findings.
   absl::Time audit_began_at = absl::InfinitePast();
   std::optional<v1::AuditEnded> audit;
 
   // This says who has paused the operation. It is empty unless a pause is in force.
   std::string paused_by;
-  // These three describe the latest pause, even if it is over: its start, the runs begun by then, and its end.
+  // The latest pause began at `paused_at`, when `visits` had `visits_when_paused` entries, and ended at `continued_at`.
   absl::Time paused_at = absl::InfinitePast();
   std::size_t visits_when_paused = 0;
   absl::Time continued_at = absl::InfinitePast();
   // This maps the start of each pause that is over to its end.
   std::map<absl::Time, absl::Time> past_pauses;
 
-  // These count how often the operation was resumed after a restart of the coordinator, and after it lost all agents.
+  // `resumes` counts the coordinator's restarts during the operation, and `cut_offs` how often it lost all its agents.
   int resumes = 0;
   int cut_offs = 0;
   std::optional<v1::OperationEnded> end;
@@ -137,9 +139,9 @@ struct Operation : ActBook {
   bool HasSent(v1::ActionIssued::Role role, const std::string& node) const;
   // Returns the start of a state's time limit. The limit starts again when the coordinator resumes the operation.
   absl::Time Since(const NodeRun& run, v1::NodeStep state) const { return std::max(run.Entered(state), resumed_at); }
-  // Returns true until a node has passed its gate or was skipped.
+  // Returns true as long as no node has passed its safety checks or has been skipped.
   bool IsBeforeFirstBaseline() const;
-  const ReleaseSwitch& SwitchOn(const std::string& node) const;
+  const ReleaseSwitch& ReleaseSwitchOf(const std::string& node) const;
   bool IsAbsent(const std::string& node) const;
   // Returns true once the run of every planned node has ended.
   bool AllVisited() const;

@@ -11,19 +11,19 @@ struct Policy {
     // The operation also covers cluster members that run no instance, or that an operator has put into standby.
     kAllMembers,
     // The operation covers the nodes of its specification in their order, whatever state they are in.
-    kAsGiven,
+    kExactlyAsSpecified,
   };
   Nodes nodes = Nodes::kWithInstance;
   // The operation goes on without nodes that were taken out with `node out`. Otherwise the gate waits for them.
   bool skips_nodes_in_maintenance = false;
 
   // This says which release the operation installs.
-  enum class Release { kUnchanged, kNew, kPrevious, kOfServingNodes };
+  enum class Release { kUnchanged, kNew, kPrevious, kSameAsServingNodes };
   Release release = Release::kUnchanged;
 
   // A node is broken on purpose while it serves, without a drain, so clients may see errors.
   bool injects_fault = false;
-  // The instance ends behind Pacemaker's back, which leaves a failed action for the operation to clear.
+  // The instance is ended without Pacemaker's involvement, which leaves a failed action for the operation to clear.
   bool crashes_instance = false;
   // The node may be fenced. That needs the operator's consent, and the node's loss does not stop the operation.
   bool may_fence = false;
@@ -38,16 +38,18 @@ struct Policy {
   // If this is false, the node has no clients to begin with, so the operation sends no test traffic and needs no peers.
   bool affects_clients = true;
 
-  // This says when an eviction ends as soon as the unit is inactive, without waiting for Pacemaker to notice the stop.
+  // A restart in place lets the instance start again as soon as its unit is inactive, before Pacemaker has noticed the
+  // stop. This setting says in which clusters that is done.
   enum class RestartInPlace { kNever, kWithoutSpareNodes, kAlways };
   RestartInPlace restart_in_place = RestartInPlace::kNever;
 
-  // A node under repair passes a more lenient gate, and other nodes' trouble does not stop its repair
-  // (repair/repair.h).
+  // This setting says which nodes are treated as broken. Such a node passes more lenient safety checks, and other
+  // nodes' trouble does not stop its repair (repair/repair.h).
   enum class Repairs { kNoNode, kBrokenNodes, kEveryNode };
   Repairs repairs = Repairs::kNoNode;
 
-  // A node is suspect if it has or gets a release that has failed before.
+  // This setting says which nodes have to pass a smoke test. A node is suspect if it has or gets a release that has
+  // failed before.
   enum class SmokeTests { kNoNode, kSuspectNodes, kEveryNode };
   SmokeTests smoke_tests = SmokeTests::kNoNode;
 
@@ -57,7 +59,8 @@ struct Policy {
   bool has_error_budget = true;
   // A new result of the query alerts.stop_on stops the operation.
   bool watches_alerts = true;
-  // The operation waits longer for a Prometheus that does not answer, and does not hold up a drained node for it.
+  // If Prometheus does not answer, the operation waits longer before it gives up, and finishes a node that is already
+  // drained.
   bool outlasts_prometheus_outage = false;
   // A node is not taken out if Pacemaker predicts that this would harm other resources.
   bool refuses_predicted_harm = true;
@@ -65,7 +68,8 @@ struct Policy {
   bool measures_baseline_early = true;
   // Agents return a node to service as soon as they lose the coordinator, instead of waiting for its leases to expire.
   bool leases_end_with_coordinator = true;
-  // A node that serves but is late or unconfirmed does not fail the operation, because stopping would be worse.
+  // The operation goes on if a node serves but has missed a deadline or a confirmation. A rollback needs this, because
+  // stopping it would leave the faulty release in service.
   bool tolerates_timeouts = false;
 
   bool changes_release() const { return release != Release::kUnchanged; }

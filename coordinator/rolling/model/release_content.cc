@@ -60,10 +60,12 @@ std::string InPlaceWhenStaged(const Operation& operation, const std::string& nod
   return "";
 }
 
-bool IsInPlace(const Operation& operation, const std::string& node) { return operation.SwitchOn(node).is_in_place; }
+bool IsInPlace(const Operation& operation, const std::string& node) {
+  return operation.ReleaseSwitchOf(node).is_in_place;
+}
 
 bool MayHaveChanged(const Operation& operation, const std::string& node) {
-  return operation.SwitchOn(node).may_have_run;
+  return operation.ReleaseSwitchOf(node).may_have_run;
 }
 
 std::string SwitchPurpose(const Operation& operation, const std::string& node) {

@@ -8,13 +8,13 @@ namespace jettyfleet {
 namespace {
 
 template <typename Part, typename Message>
-std::vector<Part> FirstAndOthers(Part first, const Message& message) {
+std::vector<Part> ListOfAllParts(Part first, const Message& message) {
   std::vector<Part> parts = {std::move(first)};
   parts.insert(parts.end(), message.also().begin(), message.also().end());
   return parts;
 }
 
-// An entry without a target is about the rollout's first part.
+// In `back_to`, an entry without a target refers to the release's first part.
 bool IsEntryFor(const v1::NodeContent& entry, const v1::RolloutSpec& rollout, const std::string& node,
                 const std::string& target) {
   return entry.node() == node && (entry.target().empty() ? rollout.target() : entry.target()) == target;
@@ -30,7 +30,7 @@ std::vector<v1::RolloutPart> PartsOf(const v1::RolloutSpec& rollout) {
   first.set_size(rollout.size());
   first.set_target(rollout.target());
   first.set_kind(rollout.kind());
-  return FirstAndOthers(std::move(first), rollout);
+  return ListOfAllParts(std::move(first), rollout);
 }
 
 std::vector<v1::PartRelease> PartsOf(const v1::NodeRelease& release, const v1::RolloutSpec& rollout) {
@@ -38,7 +38,7 @@ std::vector<v1::PartRelease> PartsOf(const v1::NodeRelease& release, const v1::R
   first.set_target(rollout.target());
   first.set_before_sha256(release.before_sha256());
   first.set_sha256(release.sha256());
-  return FirstAndOthers(std::move(first), release);
+  return ListOfAllParts(std::move(first), release);
 }
 
 std::vector<v1::PartOutcome> PartsOf(const v1::ArchiveOutcome& outcome, const v1::RolloutSpec& rollout) {
@@ -46,13 +46,13 @@ std::vector<v1::PartOutcome> PartsOf(const v1::ArchiveOutcome& outcome, const v1
   first.set_target(rollout.target());
   first.set_in_place_sha256(outcome.in_place_sha256());
   first.set_previous_sha256(outcome.previous_sha256());
-  return FirstAndOthers(std::move(first), outcome);
+  return ListOfAllParts(std::move(first), outcome);
 }
 
 std::vector<v1::MarkReleases> PartsOf(const v1::MarkReleases& marks) {
   v1::MarkReleases first = marks;
   first.clear_also();
-  return FirstAndOthers(std::move(first), marks);
+  return ListOfAllParts(std::move(first), marks);
 }
 
 void SetParts(const std::vector<v1::RolloutPart>& parts, v1::RolloutSpec* rollout) {

@@ -16,7 +16,8 @@ namespace jettyfleet {
 
 // Holds what differs between scenarios that share a procedure. What they have in common is in its Policy.
 struct ScenarioTraits {
-  // The fault is a lease on the node, which an undo ends early. Otherwise the cluster's own recovery ends it.
+  // The node's agent holds the fault under a lease, which expires or is undone. If this is false, Pacemaker's own
+  // recovery ends the fault.
   bool leased_on_node = false;
   // The node is certain to leave the cluster. Otherwise it may recover in place.
   bool takes_node = false;
@@ -29,7 +30,7 @@ struct ScenarioTraits {
   bool kills_daemon = false;
   bool kills_main_process = false;
   bool stops_unit = false;
-  // The node's agent has to confirm these before the fault is injected.
+  // The node's agent has to confirm each `needs_` requirement before the fault is injected.
   bool needs_packet_filter = false;
   bool needs_peer_addresses = false;
   bool needs_session_store = false;
@@ -49,7 +50,7 @@ bool NodeHasToLeave(const v1::TaskSpec& task, const v1::TaskPlan& plan);
 std::vector<const v1::FailureFact*> OurFailures(const Policy& policy, const v1::ClusterFact& fact,
                                                 const v1::ResourceDescription& resource, const std::string& node);
 
-// Returns how long a node's instance has to stop.
+// Returns the time limit for the stop of a node's instance.
 absl::Duration StopDeadline(const v1::DrillSpec& spec);
 
 // Returns how long open connections are waited for once a node's servers are in maintenance.

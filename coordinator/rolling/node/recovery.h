@@ -27,7 +27,8 @@ void PollRecovery(const NodeRun& run, StepContext* context);
 // no new ones.
 StepResult RecordRecoveryMilestones(const NodeRun& run, StepContext* context);
 
-// Calls PollRecovery and RecordRecoveryMilestones. It only observes, and never waits.
+// Asks for fresh facts about the returning node, and records the milestones that they show. It never returns a waiting
+// result.
 StepResult TrackRecovery(const NodeRun& run, StepContext* context);
 
 }  // namespace jettyfleet

@@ -36,7 +36,8 @@ absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
   return absl::OkStatus();
 }
 
-// Returns true for the actions that have to be sent again if a node's run starts over. A release stays where it is.
+// Returns true for the actions that have to be sent again if a node's run starts over. The switch of a release is not
+// among them, because it remains in effect.
 bool IsRepeatedInNextRun(const v1::Action& action) {
   return action.has_set_lb_server() || action.has_evict_node() || action.has_standby_node() ||
          action.has_cleanup_resource() || action.has_look_at_leftovers() || action.has_predict_transition() ||
@@ -64,7 +65,7 @@ absl::Status ApplyReturnToWaiting(const v1::JournalRecord& record, Operation* op
   return absl::OkStatus();
 }
 
-// Nodes that serve nobody do not count against `max_unavailable`.
+// Nodes that were already down do not count against `max_unavailable`.
 bool AreAllDown(const std::vector<const NodeRun*>& visits) {
   return std::all_of(visits.begin(), visits.end(),
                      [](const NodeRun* run) { return run->health == v1::NODE_HEALTH_SICK; });

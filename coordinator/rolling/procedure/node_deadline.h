@@ -7,7 +7,7 @@
 
 namespace jettyfleet {
 
-// Returns the time from which CheckNodeDeadline fails, or InfiniteFuture.
+// Returns the time at which the node's current step becomes overdue, or InfiniteFuture if it has no limit.
 absl::Time NodeDeadlineAt(const NodeRun& run, const StepDeadline* deadline, const StepContext& context);
 
 // Fails if the node has missed `deadline`, which may be null, or if an eviction or drain that it still needs is about

@@ -315,15 +315,14 @@ Procedure Deployment() {
   };
 }
 
-// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. It has
-// no error budget and ignores alerts, because it is what ends them. Stopping half-way would leave two releases in
+// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. It has no error budget and ignores alerts, because the faulty release causes errors and alerts until it is gone. Stopping half-way would leave two releases in
 // service, and losing the coordinator must not return the faulty one to clients.
 Procedure Rollback() {
   return {
       .kind = OperationKind::kRollback,
       .name = "rollback",
       .policy = {
-          .nodes = Policy::Nodes::kAsGiven,
+          .nodes = Policy::Nodes::kExactlyAsSpecified,
           .skips_nodes_in_maintenance = true,
           .release = Policy::Release::kPrevious,
           .repairs = Policy::Repairs::kEveryNode,
@@ -375,9 +374,9 @@ Procedure CatchUp() {
       .kind = OperationKind::kCatchUp,
       .name = "catch-up",
       .policy = {
-          .nodes = Policy::Nodes::kAsGiven,
+          .nodes = Policy::Nodes::kExactlyAsSpecified,
           .skips_nodes_in_maintenance = true,
-          .release = Policy::Release::kOfServingNodes,
+          .release = Policy::Release::kSameAsServingNodes,
           .affects_clients = false,
           .watches_alerts = false,
       },

@@ -77,7 +77,7 @@ StepResult WaitForLock(const Operation& operation) {
   }
   if (request == nullptr) return StepResult::Waiting("a DC with quorum").Until(since + timeout);
   if (!request->ended) return StepResult::Waiting("the cluster's lock").Until(request->ReplyDeadline());
-  // TakeLock allows one timeout for the DC, and another for the CIB.
+  // The limit is doubled because TakeLock first waits for a DC, and then for that DC's report of the CIB.
   return StepResult::Waiting("the CIB to show who holds the cluster's lock")
       .Until(std::max(since, request->ended_at) + 2 * timeout);
 }

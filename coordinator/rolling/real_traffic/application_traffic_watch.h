@@ -19,21 +19,22 @@
 
 namespace jettyfleet {
 
-// Belongs to one RealTrafficWatch.
+// A RealTrafficWatch owns one for each application.
 class ApplicationTrafficWatch {
  public:
   explicit ApplicationTrafficWatch(std::string resource) : resource_(std::move(resource)) {}
 
-  // `probe` has the counts of this application's test traffic.
+  // Reads the load balancers' counters, and subtracts the application's test traffic, whose counts are in `probe`.
   void Update(const Operation& operation, const ClusterView& view, const TrafficView& probe, absl::Time now);
 
   // Returns one report for each node that has returned, in the order of their return.
   std::vector<v1::RealTrafficReport> Reports(const ClusterView& view) const;
 
-  // Returns nullopt if a longer bake time would not help the comparison.
+  // Returns the node whose comparison needs more real requests, or nullopt if a longer bake time would not help.
   std::optional<AwaitedRealTraffic> WhatToWaitFor(const Operation& operation, const ClusterView& view) const;
 
-  // Returns how many of real clients' errors come from a failure that hit both releases while all nodes served.
+  // Returns how many of real clients' errors are not the release's fault, because they occurred on old and updated
+  // nodes alike while none was out.
   double ErrorsOfCommonCause() const;
 
  private:

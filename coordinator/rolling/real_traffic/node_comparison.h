@@ -48,7 +48,7 @@ struct ComparedInterval {
   bool judges_4xx = true;
 };
 
-// Belongs to one ApplicationTrafficWatch. Once the node is found worse, nothing changes any more.
+// An ApplicationTrafficWatch owns one for each updated node. The verdict that the node is worse is final.
 class NodeComparison {
  public:
   // Unless `fails_on_4xx` is set, more 4xx only appear in the report.
@@ -63,7 +63,8 @@ class NodeComparison {
   // Returns true if there is considerable evidence against the node.
   bool IsDoubtful() const { return !DescribeDoubt().empty(); }
   bool HasEnoughRequests() const;
-  // These return how many real requests the node has had since its update, and how many are enough.
+  // Requests returns how many real requests the node has had since its update, and RequestsNeeded how many a verdict
+  // needs.
   uint64_t Requests() const;
   uint64_t RequestsNeeded() const;
   // Returns false if the node gets so few requests that it could not be judged within `time`.

@@ -57,7 +57,7 @@ double ResponseTimeBetween(const v1::ClientCount& before, const v1::ClientCount&
 // HAProxy's `rtime` is the plain mean of a server's first 512 responses. Each later one has a weight of 1/512.
 inline constexpr double kAverageWindow = 512;
 
-// Belongs to one ApplicationTrafficWatch. It sums up all load balancers.
+// An ApplicationTrafficWatch owns one meter, which adds up the counters of all load balancers.
 class TrafficMeter {
  public:
   // Call this whenever `view` has changed. It returns an interval if all load balancers have just been read again, but

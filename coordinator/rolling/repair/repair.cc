@@ -19,7 +19,7 @@
 namespace jettyfleet {
 namespace {
 
-bool IsPastRepair(const Operation& operation, const std::string& node) {
+bool IsRepairFinished(const Operation& operation, const std::string& node) {
   return std::any_of(operation.visits.begin(), operation.visits.end(), [&node](const NodeRun& run) {
     return run.node == node && (run.ended || run.step >= v1::NODE_STEP_RESTORE);
   });
@@ -44,7 +44,7 @@ v1::Answer GetsNoClients(const ClusterView& view, const ServerRef& server, absl:
   return is_in_maint ? v1::ANSWER_YES : IsServerDown(view, server);
 }
 
-// Returns true if the lease has one of the ids that `rollout_id`, which may be empty, uses for the server.
+// Returns true if the rollout `rollout_id` has created this lease for the server. It returns false for an empty id.
 bool IsLeaseOfRollout(const v1::LeaseFact& lease, const std::string& rollout_id, const ClusterView& view,
                       const ServerRef& server) {
   if (rollout_id.empty()) return false;
@@ -52,6 +52,14 @@ bool IsLeaseOfRollout(const v1::LeaseFact& lease, const std::string& rollout_id,
     if (lease.id() == LbLeaseId(rollout_id, server.node, index)) return true;
   }
   return lease.id() == QuarantineLeaseId(rollout_id, view, server);
+}
+
+bool WereAllNodesBroken(const Operation& operation) {
+  const auto was_broken = [&operation](const std::string& node) {
+    const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, node);
+    return run != nullptr && run->was_broken();
+  };
+  return absl::c_all_of(operation.nodes, was_broken) && absl::c_all_of(operation.instance_nodes, was_broken);
 }
 
 }  // namespace
@@ -73,16 +81,16 @@ bool IsNodeUnderRepair(const Operation& operation, const std::string& node) {
                         [&node](const NodeRun* run) { return run->node == node && run->was_broken(); });
 }
 
-bool LeftNoNodeBroken(const NodeRun& run) {
+bool DidAllNodesServeAfter(const NodeRun& run) {
   if (run.was_broken()) return run.HasReached(v1::NODE_STEP_REPAIRS_DONE);
-  // A node that is not under repair passes its gate only if all nodes serve. A skipped node has a problem in its
-  // report.
+  // A healthy node passes its safety checks only if all nodes serve, so getting past them shows that none is broken. A
+  // node that was skipped instead has a problem in its report.
   return run.step >= v1::NODE_STEP_BASELINE || (run.ended && run.report.problem().empty());
 }
 
 bool AreRepairsOver(const Operation& operation) {
   bool are_over = false;
-  for (const NodeRun& run : operation.visits) are_over = LeftNoNodeBroken(run) || (are_over && !run.was_broken());
+  for (const NodeRun& run : operation.visits) are_over = DidAllNodesServeAfter(run) || (are_over && !run.was_broken());
   return are_over && IncludesRepairs(operation);
 }
 
@@ -128,7 +136,7 @@ bool TakesClients(const ClusterView& view, const v1::ClusterFact& fact, const v1
   return servers.empty() || std::any_of(servers.begin(), servers.end(), [&view](const ServerRef& server) {
            const ServerState state =
                server.fact == nullptr ? v1::LbServerFact::SERVER_STATE_UNSPECIFIED : ServerStateOf(*server.fact);
-           // A server that is "DOWN 1/2" is coming up, but gets no clients yet.
+           // HAProxy's status "DOWN 1/2" means that the server is coming up, but gets no clients yet.
            if (state == v1::LbServerFact::SERVER_STATE_UNSPECIFIED || IsServerDown(view, server) == v1::ANSWER_YES)
              return false;
            return state != v1::LbServerFact::SERVER_STATE_OUT && state != v1::LbServerFact::SERVER_STATE_FAILING;
@@ -142,7 +150,7 @@ bool AwaitsMoreRepairs(const Operation& operation, const ClusterView& view) {
   const v1::ClusterFact& fact = dc->report.cluster();
   const std::set<std::string> started = StartedOn(fact, *resource);
   return std::any_of(operation.nodes.begin(), operation.nodes.end(), [&](const std::string& node) {
-    if (IsPastRepair(operation, node) || IsAway(fact, node)) return false;
+    if (IsRepairFinished(operation, node) || IsAway(fact, node)) return false;
     const HostView* const host = ConnectedNode(view, node);
     return started.count(node) == 0 || !FailuresOf(fact, *resource, node).empty() ||
            (host != nullptr && HttpHealthy(*host, *resource) == v1::ANSWER_NO);
@@ -192,18 +200,15 @@ bool HasRepairFailed(const Operation& operation) {
 bool StoppedAfterRepairs(const Operation& operation) {
   if (!operation.stop.has_value()) return false;
   const v1::StopRequested::Cause cause = operation.stop->cause();
-  if (cause == v1::StopRequested::CAUSE_BUDGET) {
-    const auto was_broken = [&operation](const std::string& node) {
-      const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, node);
-      return run != nullptr && run->was_broken();
-    };
-    return absl::c_all_of(operation.nodes, was_broken) && absl::c_all_of(operation.instance_nodes, was_broken);
-  }
-  if (cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT) return false;
+  const bool is_by_budget = cause == v1::StopRequested::CAUSE_BUDGET;
+  if (!is_by_budget && cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT) return false;
+  if (is_by_budget && WereAllNodesBroken(operation)) return true;
   bool any_repaired = false;
   for (const NodeRun& run : operation.visits) {
     if (!MayHaveChanged(operation, run.node)) continue;
-    if (run.health == v1::NODE_HEALTH_UNSPECIFIED) return false;
+    if (!run.was_broken()) return false;
+    // Only a rollback gets a release that causes errors off a node that still has clients.
+    if (is_by_budget && !operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, run.node)) return false;
     any_repaired = true;
   }
   return any_repaired;

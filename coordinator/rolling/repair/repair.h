@@ -24,14 +24,14 @@ bool IsNodeUnderRepair(const Operation& operation, const std::string& node);
 bool AwaitsMoreRepairs(const Operation& operation, const ClusterView& view);
 
 // Returns true if no node was known to be broken any more when `run` returned its node to service.
-bool LeftNoNodeBroken(const NodeRun& run);
+bool DidAllNodesServeAfter(const NodeRun& run);
 
 // Returns true if the operation includes repairs, and the last broken node serves again.
 bool AreRepairsOver(const Operation& operation);
 
 struct HealthAssessment {
   v1::NodeHealth health = v1::NODE_HEALTH_UNSPECIFIED;
-  // This line has what the node's agent and each load balancer have reported.
+  // This text tells the operator what the node's agent and each load balancer have reported.
   std::string detail;
 };
 
@@ -48,8 +48,8 @@ std::set<std::string> BrokenNodes(const v1::ClusterFact& fact, const v1::Resourc
 bool TakesClients(const ClusterView& view, const v1::ClusterFact& fact, const v1::ResourceDescription& resource,
                   const std::string& node, absl::Time since);
 
-// Returns why a repair skips the node so that it holds up no other, or "" if reports since `since` show no reason. An
-// agent that is not connected is waited for first.
+// Returns why a repair has to skip the node, such as its being offline, or "" if reports since `since` show no reason.
+// A disconnected agent counts as a reason only after OptionalWaitLimit.
 std::string WhyNodeIsSkipped(const Operation& operation, const ClusterView& view, const std::string& node,
                              absl::Time since, absl::Time now);
 
@@ -59,12 +59,13 @@ bool IsAway(const v1::ClusterFact& fact, const std::string& node);
 // Returns true if an operator or another operation keeps the server out of rotation. A repair leaves it that way.
 bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const ServerRef& server);
 
-// Returns true if the operation has stopped at a node that served nobody before and still does not. That node keeps
-// the new release, because its previous one was no better.
+// Returns true if the operation has stopped at a node that was down before its update and is still down. That node
+// keeps the new release, because its previous one was no better.
 bool HasRepairFailed(const Operation& operation);
 
 // Returns true if the operation was stopped after it had changed only nodes that did not serve properly before, so that
-// a rollback would break them again. A stop by the error budget counts only if the previous release served nowhere.
+// a rollback would break them again. After a stop by the error budget, those nodes also have to be out of rotation,
+// unless all nodes were broken.
 bool StoppedAfterRepairs(const Operation& operation);
 
 // Returns how long to wait for a report or an agent that the operation can do without: half of the gate's deadline.

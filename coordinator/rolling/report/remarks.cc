@@ -34,7 +34,7 @@ void AppendRemark(RemarkList* remarks, v1::RemarkCode code, const Pieces&... pie
   if (!text.empty()) remarks->push_back(MakeRemark(code, std::move(text)));
 }
 
-std::string TimesText(int count) { return absl::StrCat(count, count == 1 ? " time" : " times"); }
+std::string FormatOccurrences(int count) { return absl::StrCat(count, count == 1 ? " time" : " times"); }
 
 void RemarkOnTestTraffic(const Operation& operation, const ClusterView& view, const v1::TrafficSummary& traffic,
                          RemarkList* remarks) {
@@ -100,7 +100,8 @@ std::vector<std::string> NodesWithLostLatencyBaseline(const Operation& operation
 void RemarkOnMonitoringGaps(const Operation& operation, const v1::TrafficSummary& traffic, RemarkList* remarks) {
   if (operation.resumes > 0) {
     AppendRemark(remarks, v1::REMARK_CODE_COORDINATOR_RESTARTED, "the coordinator was restarted during the operation (",
-                 TimesText(operation.resumes), "), so the traffic counts omit the requests sent before the restart");
+                 FormatOccurrences(operation.resumes),
+                 "), so the traffic counts omit the requests sent before the restart");
   }
   if (const std::vector<std::string> nodes = NodesWithLostLatencyBaseline(operation, traffic); !nodes.empty()) {
     AppendRemark(remarks, v1::REMARK_CODE_RESPONSE_TIME_NOT_CHECKED, "--budget-slower was not checked on ",
@@ -112,7 +113,7 @@ void RemarkOnMonitoringGaps(const Operation& operation, const v1::TrafficSummary
   if (operation.cut_offs > 0) {
     AppendRemark(remarks, v1::REMARK_CODE_COORDINATOR_CUT_OFF,
                  "the coordinator lost its connections to all agents during the operation (",
-                 TimesText(operation.cut_offs), "); check its host's network");
+                 FormatOccurrences(operation.cut_offs), "); check its host's network");
   }
   if (traffic.stood_still_ms() > 0) {
     AppendRemark(remarks, v1::REMARK_CODE_COORDINATOR_STALLED, "the coordinator was paused for ",

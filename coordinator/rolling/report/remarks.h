@@ -1,4 +1,4 @@
-// Collects the remarks of an operation's report, which say what its numbers do not.
+// Collects the remarks of an operation's report, which give caveats and advice beside its figures.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_REPORT_REMARKS_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_REPORT_REMARKS_H_
 

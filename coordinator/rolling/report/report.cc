@@ -27,36 +27,36 @@
 namespace jettyfleet {
 namespace {
 
-bool WasDc(const Operation& operation, const NodeVisit& visit) {
+bool WasDc(const Operation& operation, const NodeRun& run) {
   for (const IssuedAction& action : operation.actions) {
-    // Acts on the cluster go to the DC's agent.
+    // Evictions and standbys are always sent to the DC's agent, so the node was the DC if it got its own.
     const bool in_cib = action.action.has_evict_node() || action.action.has_standby_node();
-    if (in_cib && action.node == visit.node && action.host == visit.node) return true;
+    if (in_cib && action.node == run.node && action.host == run.node) return true;
   }
   return false;
 }
 
-// When the node was hit; InfinitePast: it was not.
-absl::Time ActedAt(const Operation& operation, const NodeVisit& visit) {
-  const auto attempts = operation.Attempts(ActPurpose(operation, visit));
+// Returns when the node's eviction or fault was first requested, or InfinitePast if it was not.
+absl::Time ActedAt(const Operation& operation, const NodeRun& run) {
+  const auto attempts = operation.Attempts(ActPurpose(operation, run));
   return attempts.empty() ? absl::InfinitePast() : attempts.front()->issued_at;
 }
 
-// Virtual IPs that were made to leave the node first.
-void AddAddresses(const Operation& operation, const NodeVisit& visit, const ClusterView& view, v1::NodeReport* report) {
+// Adds to `report` the virtual IPs that were moved off the node before its drain.
+void AddAddresses(const Operation& operation, const NodeRun& run, const ClusterView& view, v1::NodeReport* report) {
   const HostView* const dc = DcView(view);
-  std::set<std::string> told;
+  std::set<std::string> reported;
   for (const IssuedAction& action : operation.actions) {
     const v1::EvictNode& rule = action.action.evict_node();
-    if (action.node != visit.node || action.role != v1::ActionIssued::ROLE_ADDRESS_BAN) continue;
-    if (dc == nullptr || !told.insert(rule.clone()).second) continue;
+    if (action.node != run.node || action.role != v1::ActionIssued::ROLE_ADDRESS_BAN) continue;
+    if (dc == nullptr || !reported.insert(rule.clone()).second) continue;
     for (const v1::PrimitiveFact& primitive : dc->report.cib().primitives()) {
       const bool is_moved = primitive.id() == rule.clone() || primitive.group() == rule.clone();
       if (primitive.virtual_address().empty() || !is_moved) continue;
       v1::AddressMove* const move = report->add_addresses();
       move->set_resource(primitive.id());
       move->set_address(primitive.virtual_address());
-      const absl::Time moved = visit.Reached(v1::NODE_STEP_ADDRESS_MOVED);
+      const absl::Time moved = run.Reached(v1::NODE_STEP_ADDRESS_MOVED);
       if (moved != absl::InfinitePast()) *move->mutable_away() = ToProto(moved - action.issued_at);
     }
   }
@@ -70,90 +70,90 @@ void AddRemark(const v1::Remark& remark, v1::OperationReport* report) {
 v1::OperationState State(const Operation& operation) {
   if (operation.end.has_value()) return operation.end->state();
   if (operation.stop.has_value()) return v1::OPERATION_STATE_RESTORING;
-  const bool rests = !operation.paused_by.empty() && operation.Current() == nullptr;
-  return rests ? v1::OPERATION_STATE_PAUSED : v1::OPERATION_STATE_RUNNING;
+  const bool is_paused = !operation.paused_by.empty() && operation.Current() == nullptr;
+  return is_paused ? v1::OPERATION_STATE_PAUSED : v1::OPERATION_STATE_RUNNING;
 }
 
 }  // namespace
 
 namespace {
 
-// The cluster has found no failure of what was broken, and systemd has counted a restart of its own.
-bool IsRestartedBySystemd(const Operation& operation, const NodeVisit& visit, const ClusterView& view) {
+// Returns true if systemd has restarted the crashed instance before Pacemaker noticed the crash.
+bool IsRestartedBySystemd(const Operation& operation, const NodeRun& run, const ClusterView& view) {
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  const HostView* const host = ConnectedNode(view, visit.node);
-  const bool is_back = operation.policy.crashes_instance && visit.HasReached(v1::NODE_STEP_UNIT_ACTIVE);
-  if (!is_back || visit.HasReached(v1::NODE_STEP_NOTICED) || resource == nullptr || host == nullptr) return false;
+  const HostView* const host = ConnectedNode(view, run.node);
+  const bool is_back = operation.policy.crashes_instance && run.HasReached(v1::NODE_STEP_UNIT_ACTIVE);
+  if (!is_back || run.HasReached(v1::NODE_STEP_NOTICED) || resource == nullptr || host == nullptr) return false;
   const v1::UnitFact* const unit = UnitOf(*host, *resource);
   return unit != nullptr && unit->restarts() > 0;
 }
 
 }  // namespace
 
-v1::NodeReport BuildNodeReport(const Operation& operation, const NodeVisit& visit, const ClusterView& view,
+v1::NodeReport BuildNodeReport(const Operation& operation, const NodeRun& run, const ClusterView& view,
                                const TrafficView& traffic) {
   using R = v1::NodeReport;
   R report;
-  report.set_node(visit.node);
+  report.set_node(run.node);
   // The smoke test runs in the state LB_READY, but the node is not shown as ready for clients before it has passed.
   const bool awaits_smoke_test =
-      visit.step == v1::NODE_STEP_LB_READY && visit.HasReached(v1::NODE_STEP_HTTP_READY) &&
-      !IsClearedBySmokeTest(operation, view.description, visit.node, operation.spec.resource());
-  report.set_step(awaits_smoke_test ? v1::NODE_STEP_HTTP_READY : visit.step);
-  report.set_was_dc(WasDc(operation, visit) || visit.HasReached(v1::NODE_STEP_IS_DC));
-  const absl::Time began = visit.Entered(v1::NODE_STEP_GATE);
+      run.step == v1::NODE_STEP_LB_READY && run.HasReached(v1::NODE_STEP_HTTP_READY) &&
+      !IsClearedBySmokeTest(operation, view.description, run.node, operation.spec.resource());
+  report.set_step(awaits_smoke_test ? v1::NODE_STEP_HTTP_READY : run.step);
+  report.set_was_dc(WasDc(operation, run) || run.HasReached(v1::NODE_STEP_IS_DC));
+  const absl::Time began = run.Entered(v1::NODE_STEP_GATE);
   if (began != absl::InfinitePast()) *report.mutable_began_at() = ToProto(began);
-  SetSpan(visit.Entered(v1::NODE_STEP_DRAIN), visit.Reached(v1::NODE_STEP_MAINT), &R::mutable_drain, &report);
-  SetSpan(visit.Entered(v1::NODE_STEP_ACT), visit.Reached(v1::NODE_STEP_LEAVE), &R::mutable_leave, &report);
-  const absl::Time acted = ActedAt(operation, visit);
-  SetSpan(acted, visit.Reached(v1::NODE_STEP_NOTICED), &R::mutable_noticed, &report);
-  SetSpan(acted, visit.Reached(v1::NODE_STEP_NEW_DC), &R::mutable_new_dc, &report);
-  const absl::Time back = visit.Entered(v1::NODE_STEP_RESTORE);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_CLUSTER_START), &R::mutable_return_cluster, &report);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_UNIT_ACTIVE), &R::mutable_return_unit, &report);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_PORT_BOUND), &R::mutable_return_port, &report);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_HTTP_READY), &R::mutable_return_http, &report);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_LB_READY), &R::mutable_return_lb, &report);
-  SetSpan(back, visit.Reached(v1::NODE_STEP_CLUSTER_IDLE), &R::mutable_return_idle, &report);
-  const auto baseline = traffic.windows.find(BaselineWindow(operation, visit));
+  SetSpan(run.Entered(v1::NODE_STEP_DRAIN), run.Reached(v1::NODE_STEP_MAINT), &R::mutable_drain, &report);
+  SetSpan(run.Entered(v1::NODE_STEP_ACT), run.Reached(v1::NODE_STEP_LEAVE), &R::mutable_leave, &report);
+  const absl::Time acted = ActedAt(operation, run);
+  SetSpan(acted, run.Reached(v1::NODE_STEP_NOTICED), &R::mutable_noticed, &report);
+  SetSpan(acted, run.Reached(v1::NODE_STEP_NEW_DC), &R::mutable_new_dc, &report);
+  const absl::Time back = run.Entered(v1::NODE_STEP_RESTORE);
+  SetSpan(back, run.Reached(v1::NODE_STEP_CLUSTER_START), &R::mutable_return_cluster, &report);
+  SetSpan(back, run.Reached(v1::NODE_STEP_UNIT_ACTIVE), &R::mutable_return_unit, &report);
+  SetSpan(back, run.Reached(v1::NODE_STEP_PORT_BOUND), &R::mutable_return_port, &report);
+  SetSpan(back, run.Reached(v1::NODE_STEP_HTTP_READY), &R::mutable_return_http, &report);
+  SetSpan(back, run.Reached(v1::NODE_STEP_LB_READY), &R::mutable_return_lb, &report);
+  SetSpan(back, run.Reached(v1::NODE_STEP_CLUSTER_IDLE), &R::mutable_return_idle, &report);
+  const auto baseline = traffic.windows.find(BaselineWindow(operation, run));
   if (baseline != traffic.windows.end()) *report.mutable_baseline() = baseline->second;
-  const auto felt = traffic.windows.find(VisitWindow(visit));
+  const auto felt = traffic.windows.find(VisitWindow(run));
   if (felt != traffic.windows.end()) *report.mutable_traffic() = felt->second;
-  const auto clients = traffic.clients.find(VisitWindow(visit));
+  const auto clients = traffic.clients.find(VisitWindow(run));
   if (clients != traffic.clients.end()) *report.mutable_clients() = clients->second;
-  report.set_cut_connections(CutConnections(operation, visit));
-  AddAddresses(operation, visit, view, &report);
-  report.set_instance_went_to(visit.instance_went_to);
-  report.set_restarted_by_systemd(IsRestartedBySystemd(operation, visit, view));
-  if (visit.audit.has_value()) {
-    *report.mutable_audit() = visit.audit->findings();
-    *report.mutable_surprises() = visit.audit->surprises();
+  report.set_cut_connections(CutConnections(operation, run));
+  AddAddresses(operation, run, view, &report);
+  report.set_instance_went_to(run.instance_went_to);
+  report.set_restarted_by_systemd(IsRestartedBySystemd(operation, run, view));
+  if (run.audit.has_value()) {
+    *report.mutable_audit() = run.audit->findings();
+    *report.mutable_surprises() = run.audit->surprises();
   }
-  for (v1::ApplicationReport& other : BuildNodeReportsOfOtherApplications(operation, visit, view, traffic)) {
+  for (v1::ApplicationReport& other : BuildNodeReportsOfOtherApplications(operation, run, view, traffic)) {
     *report.add_applications() = std::move(other);
   }
-  ReportTask(operation, visit, view, &report);
-  if (const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, visit.node)) {
+  ReportTask(operation, run, view, &report);
+  if (const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, run.node)) {
     *report.mutable_smoke_test() = *verdict;
   }
   if (operation.policy.changes_release()) {
     const std::string version =
-        visit.HasReached(v1::NODE_STEP_HTTP_READY) ? VersionOf(view, operation.spec.resource(), visit.node) : "";
-    *report.mutable_release() = ReleaseOf(operation, visit.node, version);
+        run.HasReached(v1::NODE_STEP_HTTP_READY) ? VersionOf(view, operation.spec.resource(), run.node) : "";
+    *report.mutable_release() = ReleaseOf(operation, run.node, version);
   }
   return report;
 }
 
 namespace {
 
-// A rollback that took longer than it was given, and after which every node serves what it had before.
-bool IsBackAfterAll(const Operation& operation) {
+// Returns true if a rollback has missed a deadline, but every node serves its previous release in the end.
+bool HasLateRollbackSucceeded(const Operation& operation) {
   if (!operation.policy.tolerates_timeouts || operation.stop->cause() != v1::StopRequested::CAUSE_DEADLINE)
     return false;
   return std::all_of(operation.nodes.begin(), operation.nodes.end(), [&operation](const std::string& node) {
     return IsInPlace(operation, node) &&
-           std::any_of(operation.visits.begin(), operation.visits.end(), [&node](const NodeVisit& visit) {
-             return visit.node == node && visit.HasReached(v1::NODE_STEP_HTTP_READY);
+           std::any_of(operation.visits.begin(), operation.visits.end(), [&node](const NodeRun& run) {
+             return run.node == node && run.HasReached(v1::NODE_STEP_HTTP_READY);
            });
   });
 }
@@ -161,9 +161,9 @@ bool IsBackAfterAll(const Operation& operation) {
 }  // namespace
 
 v1::OperationState Outcome(const Operation& operation) {
-  if (!operation.stop.has_value() || IsBackAfterAll(operation)) return v1::OPERATION_STATE_PASSED;
+  if (!operation.stop.has_value() || HasLateRollbackSucceeded(operation)) return v1::OPERATION_STATE_PASSED;
   const v1::StopRequested::Cause cause = operation.stop->cause();
-  // A Prometheus that does not answer closes the first gate like any other obstacle.
+  // If Prometheus does not answer before any node was touched, the operation is refused instead of aborted.
   if (cause == v1::StopRequested::CAUSE_ALERTS_UNKNOWN && !operation.Touched()) return v1::OPERATION_STATE_REFUSED;
   if (IsAborted(operation)) return v1::OPERATION_STATE_ABORTED;
   return operation.Touched() ? v1::OPERATION_STATE_FAILED : v1::OPERATION_STATE_REFUSED;
@@ -175,11 +175,11 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
   *report.mutable_spec() = operation.spec;
   report.set_state(State(operation));
   *report.mutable_began_at() = ToProto(operation.began_at);
-  for (const NodeVisit& visit : operation.visits) {
-    *report.add_nodes() = visit.ended ? visit.report : BuildNodeReport(operation, visit, view, traffic);
+  for (const NodeRun& run : operation.visits) {
+    *report.add_nodes() = run.ended ? run.report : BuildNodeReport(operation, run, view, traffic);
   }
   for (const std::string& node : operation.nodes) {
-    if (FindBy(operation.visits, &NodeVisit::node, node) != nullptr) continue;
+    if (FindBy(operation.visits, &NodeRun::node, node) != nullptr) continue;
     v1::NodeReport* waiting = report.add_nodes();
     waiting->set_node(node);
     waiting->set_step(v1::NODE_STEP_WAITING);

@@ -22,7 +22,7 @@ struct HeldBackNode {
   };
   // The node lacks these parts of the release. There is at least one.
   std::vector<Part> parts;
-  // This is the node's own mark for the first part. It is empty if the node has none.
+  // This is the digest that the CIB records for the node's first part. It is empty if the CIB has none.
   std::string has;
 };
 

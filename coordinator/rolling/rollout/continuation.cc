@@ -54,8 +54,9 @@ std::optional<v1::Remark> RollbackRemark(const Operation& rollout) {
                    back, "'"));
 }
 
-// Returns `id` as a predecessor. `own` is the predecessor of that operation itself, and is empty for the first.
-v1::Predecessor AsPredecessor(const std::string& id, const v1::Predecessor& own) {
+// Describes the operation `id` as the predecessor of the next one in its chain. `own` is that operation's own
+// predecessor, which is empty if it began the chain.
+v1::Predecessor MakePredecessor(const std::string& id, const v1::Predecessor& own) {
   v1::Predecessor predecessor;
   predecessor.set_id(id);
   predecessor.set_first_id(own.id().empty() ? id : own.first_id());
@@ -63,7 +64,7 @@ v1::Predecessor AsPredecessor(const std::string& id, const v1::Predecessor& own)
   return predecessor;
 }
 
-std::string IdAfter(const v1::Predecessor& predecessor, absl::string_view suffix) {
+std::string SuccessorId(const v1::Predecessor& predecessor, absl::string_view suffix) {
   return absl::StrCat(predecessor.first_id(), suffix, predecessor.position() + 1);
 }
 
@@ -73,7 +74,7 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   // A continuation that was refused has changed nothing, so it can be tried again.
   const bool was_refused = rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_REFUSED;
   v1::DrillSpec spec = rollout.spec;
-  *spec.mutable_rollout()->mutable_continues() = AsPredecessor(rollout.id, rollout.spec.rollout().continues());
+  *spec.mutable_rollout()->mutable_continues() = MakePredecessor(rollout.id, rollout.spec.rollout().continues());
   if (was_refused && rollout.spec.rollout().has_continues()) return spec;
   if (!rollout.end.has_value() || !Pauses(rollout, rollout.end->state())) {
     return absl::FailedPreconditionError(
@@ -99,13 +100,13 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
 }
 
 std::string NextPartId(const std::string& rollout_id, const v1::DrillSpec& spec) {
-  return IdAfter(AsPredecessor(rollout_id, spec.rollout().continues()), kPart);
+  return SuccessorId(MakePredecessor(rollout_id, spec.rollout().continues()), kPart);
 }
 
-std::string NextTryId(const Operation& rollback) { return IdAfter(AsRetried(rollback), kTry); }
+std::string NextTryId(const Operation& rollback) { return SuccessorId(PredecessorOfNextTry(rollback), kTry); }
 
-v1::Predecessor AsRetried(const Operation& rollback) {
-  return AsPredecessor(rollback.id, rollback.spec.rollout().retries());
+v1::Predecessor PredecessorOfNextTry(const Operation& rollback) {
+  return MakePredecessor(rollback.id, rollback.spec.rollout().retries());
 }
 
 std::string FollowingRollbackId(const std::string& rollout_id) { return absl::StrCat(rollout_id, "-back"); }

@@ -23,8 +23,8 @@ std::string FollowingRollbackId(const std::string& rollout_id);
 // Its tries are "ID", which is try 1, "ID-try2", and so on.
 std::string NextTryId(const Operation& rollback);
 
-// Returns the value of `retries` for the rollback's next try.
-v1::Predecessor AsRetried(const Operation& rollback);
+// Describes `rollback` as the predecessor of its next attempt, for the field `retries` of that attempt's specification.
+v1::Predecessor PredecessorOfNextTry(const Operation& rollback);
 
 // For a rollout that ends now and has failed: what comes next, in one line. Empty where nothing does.
 std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationState outcome);

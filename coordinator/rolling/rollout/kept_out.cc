@@ -84,7 +84,7 @@ v1::QuarantinedNode QuarantineAfter(const Operation& operation, const v1::Cluste
                                                      : v1::QUARANTINE_CAUSE_FAILED_TEST);
     quarantine.set_problem(absl::StrCat("it has the release of a failed rollout: ", operation.stop->reason()));
   } else if (HasFailedCheckBeforeUndrain(operation, node)) {
-    // If another application has failed its smoke test, nothing is known against this one.
+    // The failed smoke test of another application on the node is no reason to suspect this one.
     const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, node);
     if (verdict != nullptr && !verdict->passed()) return quarantine;
     quarantine.set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);

@@ -25,7 +25,7 @@ void Allow(const std::string& release, v1::MarkReleases* marks) {
 // Identifies one part of the release.
 struct Part {
   std::string target;
-  // This is the part's position in PartsOf.
+  // This is the part's index in the list that PartsOf returns.
   std::size_t number = 0;
 };
 
@@ -116,19 +116,21 @@ v1::MarkReleases MarkOne(const StepContext& context, const Part& part, const std
   marked->set_node(node);
   // A node that keeps the site's own files gets the same mark as the others, because the rule allows no other.
   const v1::RolloutSpec& rollout = context.op.spec.rollout();
-  marked->set_release(context.op.policy.release == Policy::Release::kOfServingNodes
+  marked->set_release(context.op.policy.release == Policy::Release::kSameAsServingNodes
                           ? PartsOf(rollout)[part.number].sha256()
                           : ContentFor(context.op.spec, node, part.target));
   return marks;
 }
 
-// Returns one action with what `marks_of` returns for each part. Parts with nothing to write are left out.
+// Returns one action that writes to the CIB what `marks_of` returns for each part of the release. Parts with nothing to
+// write are left out.
 v1::MarkReleases OfAllParts(const StepContext& context, absl::FunctionRef<v1::MarkReleases(const Part&)> marks_of) {
   if (context.dc == nullptr) return {};
   std::vector<v1::MarkReleases> parts;
   for (const v1::RolloutPart& part : PartsOf(context.op.spec.rollout()))
     parts.push_back(marks_of({part.target(), parts.size()}));
-  // If there is nothing to write at all, callers still need the name of the first part's rule.
+  // Even an action that writes nothing names the first part's location rule, because callers look that rule up in the
+  // CIB.
   v1::MarkReleases marks = parts.front();
   std::erase_if(parts, [](const v1::MarkReleases& part) { return part.allowed().empty() && part.nodes().empty(); });
   if (!parts.empty()) SetParts(parts, &marks);
@@ -176,7 +178,8 @@ absl::Time SealEndedAt(const Operation& operation) {
 }
 
 std::string SealRemark(const Operation& operation) {
-  const bool seals = operation.policy.changes_release() && operation.policy.release != Policy::Release::kOfServingNodes;
+  const bool seals =
+      operation.policy.changes_release() && operation.policy.release != Policy::Release::kSameAsServingNodes;
   const std::vector<v1::RolloutPart> parts = PartsOf(operation.spec.rollout());
   const bool has_rule = std::any_of(parts.begin(), parts.end(), [&operation](const v1::RolloutPart& part) {
     return !IsNodesOwn(operation.policy, part);

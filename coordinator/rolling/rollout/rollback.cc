@@ -31,7 +31,8 @@ void AddNodeToRollback(const std::string& node, const std::vector<v1::PartReleas
   }
 }
 
-// A switch always names the first part. If only other parts have changed, the node keeps the content that it has.
+// The action that switches a release must include its first part. If only other parts have changed, this names the
+// first part's present content, so that it stays.
 void KeepUnchangedFirstPart(const v1::RolloutSpec& undone, v1::DrillSpec* rollback) {
   const v1::RolloutPart first = PartsOf(undone).front();
   for (const std::string& node : rollback->nodes()) {
@@ -41,8 +42,8 @@ void KeepUnchangedFirstPart(const v1::RolloutSpec& undone, v1::DrillSpec* rollba
 }
 
 // Returns the parts of a catch-up's report in which the node got what `rollout` has deployed.
-std::vector<v1::PartRelease> PartsCaughtUpWith(const v1::RolloutSpec& rollout, const v1::RolloutSpec& catch_up,
-                                               const v1::NodeRelease& release) {
+std::vector<v1::PartRelease> PartsInstalledByCatchUp(const v1::RolloutSpec& rollout, const v1::RolloutSpec& catch_up,
+                                                     const v1::NodeRelease& release) {
   const std::vector<v1::RolloutPart> deployed = PartsOf(rollout);
   const std::vector<v1::RolloutPart> installed = PartsOf(catch_up);
   const std::vector<v1::PartRelease> reported = PartsOf(release, catch_up);
@@ -55,7 +56,7 @@ std::vector<v1::PartRelease> PartsCaughtUpWith(const v1::RolloutSpec& rollout, c
   return parts;
 }
 
-// A deployment takes over a server's lease only from a quarantine.
+// If the deployment has taken over an existing lease on the node's server, the node was in quarantine before.
 bool WasInQuarantine(const Operation& rollout, const std::string& node) {
   return rollout.HasSent(v1::ActionIssued::ROLE_TAKE_OVER, node);
 }
@@ -71,7 +72,7 @@ std::string ContentOfPeers(const Operation& rollout, std::size_t part, const std
 
 // A node that was in quarantine goes back to the release of its peers, and not to the one that it had failed with.
 std::vector<v1::PartRelease> PartsToRestore(const Operation& rollout, const std::string& node) {
-  std::vector<v1::PartRelease> parts = PartReleasesOn(rollout, node);
+  std::vector<v1::PartRelease> parts = PartChangesOnNode(rollout, node);
   if (!WasInQuarantine(rollout, node)) return parts;
   for (std::size_t index = 0; index < parts.size(); ++index) {
     parts[index].set_before_sha256(ContentOfPeers(rollout, index, parts[index].before_sha256()));
@@ -93,7 +94,7 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id, " rolled out no archive: there is nothing to go back to"));
   }
-  if (rollout.policy.release == Policy::Release::kOfServingNodes) {
+  if (rollout.policy.release == Policy::Release::kSameAsServingNodes) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id, " only brought one node up to date: there is nothing to go back to"));
   }
@@ -164,7 +165,7 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
     const v1::NodeReport& node = one->nodes(0);
     if (std::count(back->nodes().begin(), back->nodes().end(), node.node()) > 0) continue;
     const std::vector<v1::PartRelease> before =
-        PartsCaughtUpWith(rollout.spec.rollout(), one->spec().rollout(), node.release());
+        PartsInstalledByCatchUp(rollout.spec.rollout(), one->spec().rollout(), node.release());
     if (!HasChanged(before)) continue;
     AddNodeToRollback(node.node(), before, back);
     nodes.push_back(node.node());
@@ -184,7 +185,7 @@ bool WantsRollback(const Operation& rollout) {
 void NoteRelease(const Operation& ended, std::map<std::string, ClusterView::NewRelease>* releases) {
   const v1::RolloutSpec& rollout = ended.spec.rollout();
   if (!ended.end.has_value() || !ended.policy.changes_release() ||
-      ended.policy.release == Policy::Release::kOfServingNodes)
+      ended.policy.release == Policy::Release::kSameAsServingNodes)
     return;
   const std::string& resource = ended.spec.resource();
   if (ended.policy.release == Policy::Release::kPrevious) {

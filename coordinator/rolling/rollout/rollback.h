@@ -19,7 +19,8 @@ namespace jettyfleet {
 // FailedPrecondition, in one line: it is no rollout of an archive, has not ended, or there is nothing to go back to.
 absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::vector<Operation>& earlier = {});
 
-// Returns the rollback that follows a failed rollout by itself. WantsRollback must be true for it.
+// Returns the specification of the rollback that automatically follows a failed rollout. WantsRollback must be true for
+// it.
 v1::DrillSpec AutomaticRollbackOf(const Operation& rollout);
 
 // Returns the refusal of a rollback that would remove `release`, which is marked with --cannot-go-back.

@@ -156,7 +156,8 @@ bool IsAborted(const Operation& operation) {
     case v1::RESULT_CODE_ALERTS_UNKNOWN:
       return true;
     case v1::RESULT_CODE_ROUTING_FAULT:
-      // A rollback would meet the same fault on every node. Without a changed node there is nothing to roll back.
+      // A routing fault counts as an abort once a node was changed, so that no rollback follows and meets the same
+      // fault.
       return absl::c_any_of(operation.visits,
                             [&operation](const NodeRun& run) { return MayHaveChanged(operation, run.node); });
     default:
@@ -169,7 +170,7 @@ bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {
   if (!operation.policy.changes_release() || rollout.on_failure() != v1::ON_FAILURE_ROLLBACK) return false;
   const bool fails = operation.stop.has_value() && !IsAborted(operation);
   return fails && !HasRepairFailed(operation) && MayHaveChanged(operation, visit.node) &&
-         HasChanged(PartReleasesOn(operation, visit.node));
+         HasChanged(PartChangesOnNode(operation, visit.node));
 }
 
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer) {
@@ -178,13 +179,14 @@ std::string KeepPurpose(const Operation& operation, const std::string& node, con
 
 namespace {}  // namespace
 
-std::vector<v1::PartRelease> PartReleasesOn(const Operation& operation, const std::string& node) {
+std::vector<v1::PartRelease> PartChangesOnNode(const Operation& operation, const std::string& node) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();
   std::vector<v1::PartRelease> releases;
   for (const v1::RolloutPart& part : PartsOf(rollout)) {
     v1::PartRelease release;
     release.set_target(part.target());
-    // The staging's answer is needed too, because a repeated switch no longer knows what was in place before.
+    // The previous digest also comes from the agent's answer to the staging, because a switch that was repeated reports
+    // the new release as the previous one.
     for (const IssuedAction* const staging : operation.Attempts(StagingPurpose(operation, node, releases.size()))) {
       const std::string& before = staging->result.archive().in_place_sha256();
       if (before != ContentFor(operation.spec, node, part.target())) release.set_before_sha256(before);
@@ -204,7 +206,7 @@ std::vector<v1::PartRelease> PartReleasesOn(const Operation& operation, const st
 v1::NodeRelease ReleaseOf(const Operation& operation, const std::string& node, const std::string& version) {
   v1::NodeRelease release;
   release.set_version(version);
-  SetParts(PartReleasesOn(operation, node), &release);
+  SetParts(PartChangesOnNode(operation, node), &release);
   return release;
 }
 
@@ -222,7 +224,7 @@ std::vector<v1::Remark> ReleaseRemarks(const Operation& operation) {
   std::vector<std::string> others;
   std::vector<std::string> unknown;
   for (const std::string& node : operation.nodes) {
-    const ReleaseSwitch& state = operation.SwitchOn(node);
+    const ReleaseSwitch& state = operation.ReleaseSwitchOf(node);
     (state.is_in_place ? changed : state.has_unknown_outcome ? unknown : others).push_back(node);
   }
   const v1::RolloutSpec& rollout = operation.spec.rollout();
@@ -242,7 +244,7 @@ std::vector<v1::Remark> ReleaseRemarks(const Operation& operation) {
                                  absl::StrCat("it is unknown which archive is in place on ",
                                               absl::StrJoin(unknown, ", "), "; 'jettyfleet check' shows the digests")));
   }
-  if (!operation.absent_nodes.empty() && operation.policy.release != Policy::Release::kOfServingNodes &&
+  if (!operation.absent_nodes.empty() && operation.policy.release != Policy::Release::kSameAsServingNodes &&
       !operation.visits.empty()) {
     remarks.push_back(
         MakeRemark(v1::REMARK_CODE_NODES_HELD_BACK,

@@ -68,7 +68,7 @@ bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit);
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer);
 
 // Returns what each part of the release was on `node` before the operation, and what it is now.
-std::vector<v1::PartRelease> PartReleasesOn(const Operation& operation, const std::string& node);
+std::vector<v1::PartRelease> PartChangesOnNode(const Operation& operation, const std::string& node);
 
 // Returns true if any of the parts had other content before.
 bool HasChanged(const std::vector<v1::PartRelease>& parts);

@@ -61,7 +61,7 @@ std::optional<FilesInPlace> ComparedFilesOf(const Operation& catch_up, const std
 }
 
 bool KeepsItsFiles(const Operation& operation) {
-  if (operation.policy.release != Policy::Release::kOfServingNodes || operation.nodes.empty()) return false;
+  if (operation.policy.release != Policy::Release::kSameAsServingNodes || operation.nodes.empty()) return false;
   // The node had missed no rollout, and the operation was begun for the files that it has.
   if (!operation.spec.rollout().back_to().empty()) return true;
   const std::optional<FilesInPlace> own = ComparedFilesOf(operation, operation.nodes.front());

@@ -31,7 +31,7 @@ v1::TreeRules TreeRulesFor(const v1::ClusterDescription& description, const v1::
   const v1::RolloutSpec& rollout = spec.rollout();
   rules.set_refuse_to_leave_files(is_switched && !rollout.leave_files_behind() &&
                                   policy.release != Policy::Release::kPrevious);
-  rules.set_keep_tree_with_site_files(!is_switched || policy.release == Policy::Release::kOfServingNodes);
+  rules.set_keep_tree_with_site_files(!is_switched || policy.release == Policy::Release::kSameAsServingNodes);
   const v1::ResourceDescription* const resource = FindResource(description, spec.resource());
   if (resource == nullptr) return rules;
   *rules.mutable_volatile_paths() = resource->paths().volatile_();

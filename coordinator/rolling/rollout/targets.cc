@@ -22,7 +22,7 @@ constexpr int kMostTries = 3;
 absl::StatusOr<std::set<std::string>> NodesToVisit(const Policy& policy, const v1::ClusterFact& fact,
                                                    const v1::ResourceDescription& resource,
                                                    std::set<std::string> wanted) {
-  if (policy.nodes == Policy::Nodes::kAsGiven) return wanted;
+  if (policy.nodes == Policy::Nodes::kExactlyAsSpecified) return wanted;
   std::set<std::string> there = StartedOn(fact, resource);
   if (policy.repairs != Policy::Repairs::kNoNode) there.merge(BrokenNodes(fact, resource));
   if (policy.nodes == Policy::Nodes::kAllMembers) {
@@ -62,7 +62,7 @@ std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterVie
 
 std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   if (!rollback.end.has_value() || rollback.policy.release != Policy::Release::kPrevious ||
-      AsRetried(rollback).position() >= kMostTries)
+      PredecessorOfNextTry(rollback).position() >= kMostTries)
     return std::nullopt;
   const v1::OperationState state = rollback.end->state();
   const bool by_itself = rollback.spec.rollout().is_automatic();
@@ -81,7 +81,7 @@ std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   }
   if (not_visited.empty() && not_changed.empty()) return std::nullopt;
   v1::DrillSpec spec = rollback.spec;
-  *spec.mutable_rollout()->mutable_retries() = AsRetried(rollback);
+  *spec.mutable_rollout()->mutable_retries() = PredecessorOfNextTry(rollback);
   spec.mutable_nodes()->Assign(not_visited.begin(), not_visited.end());
   spec.mutable_nodes()->Add(not_changed.begin(), not_changed.end());
   spec.mutable_rollout()->mutable_last_nodes()->Add(not_changed.begin(), not_changed.end());

@@ -19,8 +19,8 @@ absl::StatusOr<std::set<std::string>> NodesToVisit(const Policy& policy, const v
                                                    const v1::ResourceDescription& resource,
                                                    std::set<std::string> wanted);
 
-// Of an operation that mends (repair/repair.h): those of `left` that have no clients, and last those that cannot be
-// reached, which may be back by then. All of `left` for other operations.
+// Returns the nodes of `left` that a repair takes next: those that have no clients, and last those that cannot be
+// reached, which may be back by then. For other operations, it returns all of `left`.
 std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterView& view, const v1::ClusterFact& fact,
                                     const v1::ResourceDescription& resource, std::set<std::string> left);
 

@@ -65,7 +65,7 @@ std::vector<std::string> NextTogether(const v1::DrillSpec& spec, const Policy& p
                                       const std::string& dc, const std::string& coordinator_node) {
   const bool canaries = begun < CanaryCount(spec.rollout());
   std::vector<std::string> next;
-  if (policy.nodes == Policy::Nodes::kAsGiven) {
+  if (policy.nodes == Policy::Nodes::kExactlyAsSpecified) {
     std::copy_if(spec.nodes().begin(), spec.nodes().end(), std::back_inserter(next),
                  [&left](const std::string& node) { return left.count(node) > 0; });
   } else {

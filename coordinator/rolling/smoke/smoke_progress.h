@@ -39,7 +39,8 @@ SmokeState SmokeStateOf(const Operation& operation, const v1::ClusterDescription
 bool IsClearedBySmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                           const std::string& node, const std::string& resource);
 
-// Returns true if a step has stopped the operation because the node failed its test. That need not be the smoke step.
+// Returns true if a step has stopped the operation because the node failed a check before `undrain`. Any step can do
+// that with RESULT_CODE_SMOKE_TEST_FAILED.
 bool HasFailedCheckBeforeUndrain(const Operation& operation, const std::string& node);
 
 // Returns the verdict for the node's report: a failed test of any application, or else that of the operation's own.

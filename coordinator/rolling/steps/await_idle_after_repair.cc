@@ -9,8 +9,8 @@
 namespace jettyfleet {
 namespace {
 
-// The error budget applies again from this milestone on. A broken node that the operation does not cover counts too,
-// if it may still get clients.
+// Records the milestone REPAIRS_DONE, from which the error budget applies again. It is not recorded while any node that
+// may get clients fails its health check, even one that the operation does not cover.
 StepResult RecordEndOfRepairs(const NodeRun& run, StepContext* context) {
   if (!context->op.policy.has_error_budget || run.HasReached(v1::NODE_STEP_REPAIRS_DONE)) return StepResult::Done();
   if (context->dc == nullptr || context->resource == nullptr) return StepResult::Done();

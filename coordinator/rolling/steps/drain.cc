@@ -32,8 +32,7 @@ bool AreServersDisabled(const NodeRun& run, const StepContext& context) {
 
 bool HasNoClients(const NodeRun& run, const StepContext& context) {
   if (context.op.policy.repairs != Policy::Repairs::kEveryNode) return run.health == v1::NODE_HEALTH_SICK;
-  // `run.health` is not set if every node counts as broken, so the latest reports decide whether the node takes
-  // clients.
+  // A rollback does not record each node's health, so the latest reports decide whether the node has clients to drain.
   return context.dc != nullptr && context.resource != nullptr &&
          !TakesClients(context.view, context.dc->report.cluster(), *context.resource, run.node, absl::InfinitePast());
 }

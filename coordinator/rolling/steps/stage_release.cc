@@ -21,8 +21,8 @@
 namespace jettyfleet {
 namespace {
 
-// Early agents take everything but a WAR for a configuration, and refuse it as one. They cannot compare archives
-// either.
+// Returns advice to append to a staging error. Old agents refuse a jar or a tree, because they mistake it for a
+// configuration. They are recognized by lacking `compares_archives`.
 const char* UpdateAdvice(const v1::RolloutPart& part, const HostView* host) {
   const bool may_be_too_old =
       host != nullptr && !host->compares_archives && !IsConfigurationPart(part) && !IsWarPath(part.target());
@@ -52,7 +52,7 @@ StepResult StageRelease(StepContext* context) {
   const std::vector<std::string> nodes = NodesToStage(context->op);
   std::size_t staged = 0;
   for (const std::string& node : nodes) {
-    StepResult result = StageOnNode(node, since, context).OnNode(node);
+    StepResult result = StageOnNode(node, since, context);
     if (result.done()) ++staged;
     all.Merge(std::move(result));
     if (all.ends_decision()) return all;

@@ -103,20 +103,22 @@ const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisi
 
 // Sums up the test traffic of an operation with repairs, but only while no node was known to be broken.
 Spent SpentOutsideRepairs(const Operation& operation, const TrafficWindows& windows, const std::string& resource) {
-  // The counts of a window from before the coordinator's restart are only in a node's report.
+  // Each period that counts is mapped to its figures in a node's report, which are used if a restart of the coordinator
+  // has lost the probe's own.
   std::map<std::string, const v1::TrafficSummary*> counted;
   const NodeRun* previous = nullptr;
   for (const NodeRun& run : operation.visits) {
     if (!run.along_with.empty()) continue;
-    // A node that turns out to be broken has spoilt the bake time before its turn.
+    // If this node was found broken, it may have caused the failures during the previous node's bake time, so those do
+    // not count.
     if (run.was_broken() && previous != nullptr) counted.erase(BakeWindow(*previous));
-    if (!run.was_broken() && LeftNoNodeBroken(run)) {
+    if (!run.was_broken() && DidAllNodesServeAfter(run)) {
       counted[VisitWindow(run)] = &ReportedOut(operation, run, resource);
-      if (previous != nullptr && LeftNoNodeBroken(*previous)) {
+      if (previous != nullptr && DidAllNodesServeAfter(*previous)) {
         counted[BaselineWindow(operation, run)] = &ReportedBefore(operation, run, resource);
       }
     }
-    if (run.ended && LeftNoNodeBroken(run)) counted[BakeWindow(run)] = &v1::TrafficSummary::default_instance();
+    if (run.ended && DidAllNodesServeAfter(run)) counted[BakeWindow(run)] = &v1::TrafficSummary::default_instance();
     previous = &run;
   }
   Spent spent;
@@ -132,7 +134,8 @@ Spent SpentBy(const Operation& operation, const TrafficWindows& windows, const s
     Add(*all, &spent);
     spent.nobodys_fault = NobodysFault(*all);
   }
-  // The totals begin again at the coordinator's restart. All nodes of a group report the same counts.
+  // The probe's totals start at zero after a restart of the coordinator, so the reports of earlier nodes are added.
+  // Nodes that were out together report the same counts, which are added once.
   for (const NodeRun& run : operation.visits) {
     if (!run.ended || run.ended_at >= operation.resumed_at || !run.along_with.empty()) continue;
     Add(ReportedBefore(operation, run, resource), &spent);

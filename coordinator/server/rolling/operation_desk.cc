@@ -221,7 +221,7 @@ bool OperationDesk::IsPaused(const std::string& cluster) const {
   return found != running_.end() && ReportOf(*found->second).state() == v1::OPERATION_STATE_PAUSED;
 }
 
-std::vector<v1::Wait> OperationDesk::WaitsOn(const std::string& cluster) const {
+std::vector<v1::Wait> OperationDesk::CurrentWaits(const std::string& cluster) const {
   const auto found = running_.find(cluster);
   return found == running_.end() ? std::vector<v1::Wait>() : found->second->runner.waits();
 }

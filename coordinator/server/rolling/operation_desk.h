@@ -93,7 +93,7 @@ class OperationDesk : public Desk {
   // Returns true if the cluster's operation is paused and has no node out.
   bool IsPaused(const std::string& cluster) const;
   // Returns what the cluster's running operation is waiting for.
-  std::vector<v1::Wait> WaitsOn(const std::string& cluster) const;
+  std::vector<v1::Wait> CurrentWaits(const std::string& cluster) const;
 
   void OnChanged(const std::string& cluster);
 

@@ -53,7 +53,7 @@ class OperationRunner {
   absl::Status Step(const ClusterView& view, const OperationInput& input);
 
   const Operation& operation() const { return operation_; }
-  // Returns what the operation was waiting for when Step last returned.
+  // Returns what the operation was waiting for in its latest decision.
   const std::vector<v1::Wait>& waits() const { return waits_; }
   bool ended() const { return operation_.end.has_value() && outlet_.kept().empty(); }
 

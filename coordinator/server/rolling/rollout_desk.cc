@@ -80,7 +80,7 @@ absl::Status FillContents(const std::vector<absl::StatusOr<v1::ArchiveEntry>>& e
 
 // A rollout of an archive, or what took one back.
 bool ChangesRelease(const v1::DrillSpec& spec) {
-  return PolicyOf(spec).changes_release() && PolicyOf(spec).release != Policy::Release::kOfServingNodes;
+  return PolicyOf(spec).changes_release() && PolicyOf(spec).release != Policy::Release::kSameAsServingNodes;
 }
 
 // A node that has missed a rollout leaves files behind if that rollout was allowed to.

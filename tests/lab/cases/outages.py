@@ -6,7 +6,7 @@ from beginning import without_ops_01
 from follow import Visitors
 from harness import check
 from labkit import wars
-from rollouts import PASSED, TARGET, back_of, nobody_felt_it, push, same_everywhere
+from rollouts import PASSED, TARGET, nobody_felt_it, push, same_everywhere
 from suite import harm
 
 
@@ -60,14 +60,12 @@ def test_the_budget_applies_again_once_the_broken_node_serves(lab):
     _copied_by_hand(lab, wars.does_not_deploy(), [node])
     lab.wait_until("the plan to name the broken node",
                    lambda: f"{node} is not serving" in lab.jettyfleet("rollout", "plan", "--archive", archive).out, 90)
-    rollout = lab.rollout_in_background("--archive", archive)
-    report = lab.wait_for_end(rollout, 300)
-    back = lab.wait_until("the rollback to begin", lambda: back_of(lab, rollout), 30)
-    lab.wait_for_end(back, 400)
-    # The rollback has given the node its broken archive again, so a good release has to follow.
+    report = lab.wait_for_end(lab.rollout_in_background("--archive", archive), 300)
+    # A good release ends the node's quarantine, which the next test needs whether this one passes or not.
     _mended(lab, war=None, nodes=[])
     check(report["code"] == "RESULT_CODE_BUDGET_EXCEEDED" and "failed; the limit is 0" in report["reason"], str(report))
-    check([visit["node"] for visit in report["nodes"] if "release" in visit][:1] == [node], str(report))
+    codes = {remark["code"] for remark in report["codedRemarks"]}
+    check({"REMARK_CODE_NODE_KEPT_OUT", "REMARK_CODE_ROLLBACK_OMITTED"} <= codes, str(report))
 
 
 def _has_no_power(lab):

@@ -75,9 +75,8 @@ def counter(version, slow_ms=0):
 
 
 def fails_in_long_sessions(version):
-    """The counter, which answers 500 from a session's tenth request on. No health check or smoke test gets that far."""
-    before = 'if (session.getAttribute("count") instanceof Integer && (Integer) session.getAttribute("count") >= 9) ' \
-        "{ response.sendError(500); return; }\n"
+    """The counter, which answers 500 in sessions that are older than 4 s. No health check or smoke test has one."""
+    before = "if (System.currentTimeMillis() - session.getCreationTime() > 4000) { response.sendError(500); return; }\n"
     return _war({"index.jsp": _COUNTER_JSP.format(before=before, version=version), "health.jsp": _HEALTH_JSP,
                  "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
 
