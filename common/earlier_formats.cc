@@ -85,7 +85,7 @@ void AddMissingFields(v1::FleetPart* part) {
 
 void AddMissingFields(v1::PlannedVisit* visit) {
   if (absl::StartsWith(visit->task_error(), "not tried: ") || absl::StartsWith(visit->changes_error(), "not tried: ")) {
-    visit->set_not_tried(true);
+    visit->set_node_was_not_asked(true);
   }
 }
 

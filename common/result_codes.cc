@@ -7,7 +7,7 @@
 namespace jettyfleet {
 namespace {
 
-constexpr char kCodePayload[] = "jettyfleet/code";
+constexpr char kCodePayloadKey[] = "jettyfleet/code";
 
 struct CodeAndCause {
   v1::ResultCode code;
@@ -15,7 +15,7 @@ struct CodeAndCause {
 };
 
 // For each cause, the first row has the least specific code, which GeneralCodeOf returns.
-constexpr CodeAndCause kCauses[] = {
+constexpr CodeAndCause kCauseOfEachCode[] = {
     {v1::RESULT_CODE_GATE_CLOSED, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_CLUSTER_IN_USE, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_QUORUM_AT_RISK, v1::StopRequested::CAUSE_GATE},
@@ -32,7 +32,7 @@ constexpr CodeAndCause kCauses[] = {
     {v1::RESULT_CODE_UNSAFE_SETUP, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_HARM_PREDICTED, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_NO_TEST_RESPONSE, v1::StopRequested::CAUSE_GATE},
-    {v1::RESULT_CODE_SMOKE_TRIAL_FAILED, v1::StopRequested::CAUSE_GATE},
+    {v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_TASK_CANNOT_RUN, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_INVALID_NODES, v1::StopRequested::CAUSE_GATE},
     {v1::RESULT_CODE_RELEASE_REPLACED, v1::StopRequested::CAUSE_GATE},
@@ -58,14 +58,14 @@ constexpr CodeAndCause kCauses[] = {
 }  // namespace
 
 v1::StopRequested::Cause CauseOf(v1::ResultCode code) {
-  for (const CodeAndCause& row : kCauses) {
+  for (const CodeAndCause& row : kCauseOfEachCode) {
     if (row.code == code) return row.cause;
   }
   return v1::StopRequested::CAUSE_UNSPECIFIED;
 }
 
 v1::ResultCode GeneralCodeOf(v1::StopRequested::Cause cause) {
-  for (const CodeAndCause& row : kCauses) {
+  for (const CodeAndCause& row : kCauseOfEachCode) {
     if (row.cause == cause) return row.code;
   }
   return v1::RESULT_CODE_UNSPECIFIED;
@@ -88,12 +88,12 @@ v1::Remark MakeRemark(v1::RemarkCode code, std::string text) {
 
 absl::Status RefusalError(v1::ResultCode code, absl::string_view message) {
   absl::Status status = absl::FailedPreconditionError(message);
-  status.SetPayload(kCodePayload, absl::Cord(v1::ResultCode_Name(code)));
+  status.SetPayload(kCodePayloadKey, absl::Cord(v1::ResultCode_Name(code)));
   return status;
 }
 
 std::string RefusalCodeName(const absl::Status& status) {
-  return std::string(status.GetPayload(kCodePayload).value_or(absl::Cord()));
+  return std::string(status.GetPayload(kCodePayloadKey).value_or(absl::Cord()));
 }
 
 v1::ResultCode ParseRefusalCode(const std::string& name) {

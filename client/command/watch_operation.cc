@@ -37,7 +37,7 @@ class LiveOutput {
       const absl::Time now = absl::Now();
       const std::string changes = RenderProgress(last_, report, now);
       console_.out << changes;
-      for (const std::string& line : waits_.LinesDue(report, !changes.empty(), now)) {
+      for (const std::string& line : waits_.LinesToPrint(report, !changes.empty(), now)) {
         console_.out << ProgressPrefix(report, now) << line << "\n";
       }
     }
@@ -150,7 +150,8 @@ void AnnounceWaitForCluster(const std::string& holder, absl::Time end, WaitAnnou
   v1::Wait* const wait = report.add_waits();
   wait->set_reason(absl::StrCat("waiting for ", holder, " to end"));
   *wait->mutable_time_left() = ToProto(absl::Ceil(end - now, absl::Seconds(1)));
-  for (const std::string& line : announcer->LinesDue(report, /*has_other_output=*/false, now)) out << line << std::endl;
+  for (const std::string& line : announcer->LinesToPrint(report, /*has_other_output=*/false, now))
+    out << line << std::endl;
 }
 
 }  // namespace

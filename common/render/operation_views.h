@@ -28,7 +28,8 @@ absl::string_view ScenarioName(v1::Scenario scenario);
 Cell StateCell(v1::OperationState state);
 // "waiting", "leaving", "port bound", ...
 absl::string_view StepName(v1::NodeStep step);
-// Returns what a node is doing in `state`. StepName would name the milestone that the node has yet to reach.
+// Returns what a node is doing in `state`, such as "opening its port". StepName returns the state's goal instead, such
+// as "port bound".
 absl::string_view StateActivity(v1::NodeStep state);
 // Of a node whose task is under way: what it does now.
 std::string StepText(const v1::NodeReport& node);

@@ -79,7 +79,7 @@ bool IsToReboot(const v1::PlannedVisit& visit, v1::RebootPolicy policy) {
 
 // A node that was not asked, because the caller may only read, has refused nothing.
 bool IsRefusal(const v1::PlannedVisit& visit) {
-  return !visit.not_tried() && (!visit.task_error().empty() || !visit.changes_error().empty());
+  return !visit.node_was_not_asked() && (!visit.task_error().empty() || !visit.changes_error().empty());
 }
 
 std::string ErrorText(const v1::PlannedVisit& visit, const std::string& error) {

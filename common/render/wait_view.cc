@@ -9,9 +9,9 @@
 namespace jettyfleet {
 namespace {
 
-constexpr absl::Duration kSilenceBeforeNewReason = absl::Seconds(2);
+constexpr absl::Duration kDelayBeforeAnnouncingWait = absl::Seconds(2);
 // The client gets a report about once a second, so repeating after 8 s keeps every silence below 10 s.
-constexpr absl::Duration kSilenceBeforeRepeat = absl::Seconds(8);
+constexpr absl::Duration kDelayBeforeRepeatingWait = absl::Seconds(8);
 
 std::string WaitLine(const v1::Wait& wait) {
   std::string line = absl::StrCat(wait.node(), wait.node().empty() ? "" : ": ", wait.reason());
@@ -29,15 +29,16 @@ std::vector<std::string> WaitLines(const google::protobuf::RepeatedPtrField<v1::
   return lines;
 }
 
-std::vector<std::string> WaitAnnouncer::LinesDue(const v1::OperationReport& report, bool has_other_output,
-                                                 absl::Time now) {
+std::vector<std::string> WaitAnnouncer::LinesToPrint(const v1::OperationReport& report, bool has_other_output,
+                                                     absl::Time now) {
   if (has_other_output) last_output_at_ = now;
   std::vector<std::string> reasons;
   for (const v1::Wait& wait : report.waits()) reasons.push_back(absl::StrCat(wait.node(), ": ", wait.reason()));
   const bool is_new = reasons != announced_reasons_;
   // A pause is announced only once, because it may last for days.
-  const bool repeats = report.state() != v1::OPERATION_STATE_PAUSED && now - last_output_at_ >= kSilenceBeforeRepeat;
-  if (reasons.empty() || !(repeats || (is_new && now - last_output_at_ >= kSilenceBeforeNewReason))) return {};
+  const bool repeats =
+      report.state() != v1::OPERATION_STATE_PAUSED && now - last_output_at_ >= kDelayBeforeRepeatingWait;
+  if (reasons.empty() || !(repeats || (is_new && now - last_output_at_ >= kDelayBeforeAnnouncingWait))) return {};
   last_output_at_ = now;
   announced_reasons_ = std::move(reasons);
   return WaitLines(report.waits());

@@ -19,7 +19,7 @@ class WaitAnnouncer {
  public:
   // Returns the lines to print for `report`, if any are due. Call it for every report, with `has_other_output` set if
   // the client has just printed other lines.
-  std::vector<std::string> LinesDue(const v1::OperationReport& report, bool has_other_output, absl::Time now);
+  std::vector<std::string> LinesToPrint(const v1::OperationReport& report, bool has_other_output, absl::Time now);
 
  private:
   absl::Time last_output_at_ = absl::InfinitePast();

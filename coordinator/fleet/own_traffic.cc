@@ -184,17 +184,17 @@ void ClientErrors::TakeServer(const std::string& host, const v1::LbServerFact& f
 
 void ClientErrors::SetRepairsOver(bool are_over, const TrafficWindows& sent) {
   if (!are_over) {
-    sent_before_repairs_ended_.reset();
+    test_traffic_at_end_of_repairs_.reset();
     windows_.erase(kAfterRepairsWindow);
-  } else if (!sent_before_repairs_ended_.has_value()) {
-    sent_before_repairs_ended_ = sent.contains("") ? sent.at("") : v1::TrafficSummary();
+  } else if (!test_traffic_at_end_of_repairs_.has_value()) {
+    test_traffic_at_end_of_repairs_ = sent.contains("") ? sent.at("") : v1::TrafficSummary();
   }
 }
 
 void ClientErrors::Take(const ClusterView& view, const std::string& window) {
   std::vector<Window*> windows = {&windows_[""]};
   if (!window.empty()) windows.push_back(&windows_[window]);
-  if (sent_before_repairs_ended_.has_value()) windows.push_back(&windows_[kAfterRepairsWindow]);
+  if (test_traffic_at_end_of_repairs_.has_value()) windows.push_back(&windows_[kAfterRepairsWindow]);
   for (const auto& [host, balancer] : view.load_balancers) {
     // Before it was asked, its counts may be of long ago.
     if (!balancer.connected || balancer.fresh.lb_servers < began_) continue;
@@ -261,7 +261,7 @@ std::map<std::string, v1::ClientsReport> ClientErrors::Counted(const TrafficWind
     counted[name] = ReportOf(window, own == sent.end() ? nullptr : &own->second);
   }
   if (windows_.contains(kAfterRepairsWindow) && sent.contains("")) {
-    const v1::TrafficSummary since = CountsBetween(*sent_before_repairs_ended_, sent.at(""));
+    const v1::TrafficSummary since = CountsBetween(*test_traffic_at_end_of_repairs_, sent.at(""));
     counted[kAfterRepairsWindow] = ReportOf(windows_.at(kAfterRepairsWindow), &since);
   }
   return counted;

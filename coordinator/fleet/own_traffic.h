@@ -91,7 +91,7 @@ class ClientErrors {
   std::map<std::string, Backend> backends_;  // by "HOST/BACKEND"
   std::map<std::string, Window> windows_;
   // This holds the test traffic's totals at the moment when the repairs ended. It is empty until then.
-  std::optional<v1::TrafficSummary> sent_before_repairs_ended_;
+  std::optional<v1::TrafficSummary> test_traffic_at_end_of_repairs_;
   std::map<std::string, uint64_t> cuts_left_;  // by node
 };
 

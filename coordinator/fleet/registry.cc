@@ -362,19 +362,19 @@ std::vector<std::string> Registry::ClustersOf(const HostKey& key) const {
 }
 
 void Registry::SetUrlLogins(const std::string& cluster, std::map<std::string, std::string> logins) {
-  if (ClusterView* const view = FindMutable(cluster)) view->url_logins = std::move(logins);
+  if (ClusterView* const view = FindMutableView(cluster)) view->url_logins = std::move(logins);
 }
 
 void Registry::SetPassedDrills(const std::string& cluster, std::vector<v1::DrillPass> passes) {
-  if (ClusterView* const view = FindMutable(cluster)) view->passed_drills = std::move(passes);
+  if (ClusterView* const view = FindMutableView(cluster)) view->passed_drills = std::move(passes);
 }
 
 void Registry::SetNewReleases(const std::string& cluster, std::map<std::string, ClusterView::NewRelease> releases) {
-  if (ClusterView* const view = FindMutable(cluster)) view->new_releases = std::move(releases);
+  if (ClusterView* const view = FindMutableView(cluster)) view->new_releases = std::move(releases);
 }
 
 void Registry::AddEarlierTarget(const std::string& cluster, const std::string& target) {
-  if (ClusterView* const view = FindMutable(cluster)) view->earlier_targets.insert(target);
+  if (ClusterView* const view = FindMutableView(cluster)) view->earlier_targets.insert(target);
 }
 
 const ClusterView* Registry::Find(const std::string& cluster) const {
@@ -382,7 +382,7 @@ const ClusterView* Registry::Find(const std::string& cluster) const {
   return found == clusters_.end() ? nullptr : &found->second;
 }
 
-ClusterView* Registry::FindMutable(const std::string& cluster) {
+ClusterView* Registry::FindMutableView(const std::string& cluster) {
   const auto found = clusters_.find(cluster);
   return found == clusters_.end() ? nullptr : &found->second;
 }

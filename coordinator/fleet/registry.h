@@ -123,7 +123,7 @@ class Registry {
   void SetHolds(const std::string& cluster, Holds holds);
 
  private:
-  ClusterView* FindMutable(const std::string& cluster);
+  ClusterView* FindMutableView(const std::string& cluster);
   HostView& Host(const HostKey& key);
   ClusterView& Cluster(const std::string& name);
   // Drops facts that the agent sent before it had the current description.

@@ -28,7 +28,7 @@ StepResult StepResult::WithProgress(uint64_t done, uint64_t needed, absl::string
   return std::move(*this);
 }
 
-StepResult StepResult::OnNode(const std::string& node) && {
+StepResult StepResult::WithNode(const std::string& node) && {
   wait_.node = node;
   return std::move(*this);
 }

@@ -61,13 +61,13 @@ class [[nodiscard]] StepResult {
   static StepResult EndNode(v1::NodeReport report);
   static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
 
-  // Until, WithProgress and OnNode add details to a waiting result. The details of any other result are ignored.
+  // Until, WithProgress and WithNode add details to a waiting result. The details of any other result are ignored.
 
   // Says that the step will have finished or failed by `deadline`. The earliest of several deadlines counts.
   StepResult Until(absl::Time deadline) &&;
   // Says how far the wait has got. `unit` must be a literal, because it is not copied.
   StepResult WithProgress(uint64_t done, uint64_t needed, absl::string_view unit) &&;
-  StepResult OnNode(const std::string& node) &&;
+  StepResult WithNode(const std::string& node) &&;
 
   State state() const { return state_; }
   bool done() const { return state_ == State::kDone; }

@@ -65,14 +65,14 @@ void RemoveMarks(const std::string& node, const std::string& resource, const std
                      .subject = absl::StrCat(node, "-", resource),
                      .why = absl::StrCat(node, " ", why)};
   removal.action.set_operation_id(kMarksId);
-  std::vector<v1::MarkReleases> all_marks;
+  std::vector<v1::MarkReleases> removals_per_part;
   for (const HeldBackNode::Part& part : parts) {
-    v1::MarkReleases* const marks = &all_marks.emplace_back();
+    v1::MarkReleases* const marks = &removals_per_part.emplace_back();
     marks->set_mark(MarkOf(context->view.description, resource, part.target));
     marks->set_clone(FindReleaseRule(dc, marks->mark())->resource());
     marks->add_nodes()->set_node(node);
   }
-  SetParts(all_marks, removal.action.mutable_mark_releases());
+  SetParts(removals_per_part, removal.action.mutable_mark_releases());
   context->Report(node, absl::StrCat(removal.why, ", so ", resource,
                                      " will not start on that node until the installed release is verified"));
   context->Send(std::move(removal), kCibActionTimeout);

@@ -122,7 +122,7 @@ void ForgetFailure(const Operation& operation, const ClusterView& view, v1::Node
   hold->clear_output();
   hold->clear_release();
   hold->clear_version();
-  if (operation.policy.tests_nodes()) SetRelease(operation, view, hold);
+  if (operation.policy.runs_smoke_tests()) SetRelease(operation, view, hold);
 }
 
 // Returns true if the operation has watched the node with clients, and has gone on.
@@ -148,7 +148,7 @@ bool HasPassedFailedCheck(const Operation& operation, const NodeVisit& run, cons
   const bool was_switched = application.is_own && IsInPlace(operation, run.node);
   // A cleanup returns a node that the operation has not changed without a test.
   const bool was_tested =
-      operation.policy.tests_nodes() && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
+      operation.policy.runs_smoke_tests() && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
   switch (hold.cause()) {
     case v1::QUARANTINE_CAUSE_UNTESTED:
       return was_tested || was_switched;

@@ -223,7 +223,7 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, v1::DrillSpec*
   if (PolicyOf(*spec).changes_release() && !spec->budget().has_slower_percent()) {
     spec->mutable_budget()->set_slower_percent(kDefaultSlowerPercent);
   }
-  if (PolicyOf(*spec).tests_nodes() && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
+  if (PolicyOf(*spec).runs_smoke_tests() && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
     rollout->set_smoke_test(v1::SMOKE_TEST_MODE_ON);
   }
   if (!rollout->has_bake()) *rollout->mutable_bake() = ToProto(kDefaultBake);

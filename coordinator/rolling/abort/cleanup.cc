@@ -84,7 +84,7 @@ bool HasFailedVerification(const NodeRun& run, absl::Time wait_until, const Step
   if (HasFailedCheckBeforeUndrain(operation, run.node) || HasFailedSmokeTest(run, context) ||
       (is_late && !ApplicationsToTest(run, context).empty()))
     return true;
-  if (!MayHaveChanged(operation, run.node) || !operation.policy.tests_nodes()) return false;
+  if (!MayHaveChanged(operation, run.node) || !operation.policy.runs_smoke_tests()) return false;
   const bool has_timed_out = is_late || operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
   const bool has_failed = context.dc != nullptr && context.resource != nullptr &&
                           !FailuresOf(context.dc->report.cluster(), *context.resource, run.node).empty();
@@ -195,7 +195,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   // The operation may have stopped because the DC was lost, so every node is asked which node is the DC now.
   context->AskAllNodes(Reach::Fact::kCluster, kClusterPoll);
   // Whether a node that fails its tests may stay out depends on the other nodes' servers.
-  if (operation.policy.tests_nodes()) context->LookAtServers(kGatePoll);
+  if (operation.policy.runs_smoke_tests()) context->LookAtServers(kGatePoll);
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {

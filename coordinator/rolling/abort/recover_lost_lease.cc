@@ -50,7 +50,7 @@ StepResult ReturnBrokenNodeToRotation(const NodeRun& run, const HostView& host, 
                                       StepContext* context) {
   if (FindQuarantine(context->view, run.node, context->resource->name()) != nullptr) return StepResult::Done();
   RETURN_UNLESS_DONE(UndoServerLeases(run, context));
-  const absl::Time give_up_at = since + OptionalWaitLimit(context->op.spec);
+  const absl::Time give_up_at = since + TimeoutForOptionalReports(context->op.spec);
   context->WakeAt(give_up_at);
   if (context->now >= give_up_at) return StepResult::Done();
   context->Ask(host, Reach::Fact::kHttp, kHttpPoll);

@@ -18,7 +18,7 @@ constexpr absl::Duration kLongestAlertSilence = absl::Minutes(10);
 bool HasStopOnAnswer(const StepContext& context) { return context.input.stop_on.asked_at != absl::InfinitePast(); }
 
 absl::string_view DespiteAlertsHint(const Operation& operation) {
-  const bool has_flag = operation.policy.outlasts_prometheus_outage && !operation.policy.leaves_node_out &&
+  const bool has_flag = operation.policy.tolerates_prometheus_outage && !operation.policy.leaves_node_out &&
                         operation.spec.schedule().empty();
   return has_flag ? "; to roll out anyway, add --despite-alerts and --why" : "";
 }
@@ -63,7 +63,7 @@ absl::Duration AlertSilenceTimeout(const Operation& operation) {
   const v1::DrillSpec& spec = operation.spec;
   const absl::Duration gate_timeout = FromProto(spec.gate_deadline());
   const bool is_rollout_under_way =
-      operation.policy.outlasts_prometheus_outage && !spec.has_closes_at() && operation.Touched();
+      operation.policy.tolerates_prometheus_outage && !spec.has_closes_at() && operation.Touched();
   return is_rollout_under_way ? std::max(gate_timeout, kLongestAlertSilence) : gate_timeout;
 }
 
@@ -75,7 +75,7 @@ const OperationStep kAwaitFinalAlertsStep = {.name = "await final alerts", .run 
 
 StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* context) {
   // A node that a rollout has drained already is not held, because its lease would run out and fail the rollout.
-  const bool is_drained = context->op.policy.outlasts_prometheus_outage && run.step > v1::NODE_STEP_BASELINE;
+  const bool is_drained = context->op.policy.tolerates_prometheus_outage && run.step > v1::NODE_STEP_BASELINE;
   if (is_drained || IsNodeUnderRepair(context->op, run.node)) return StepResult::Done();
   const std::string why = WhyAlertsAreUnknown(*context);
   if (why.empty()) return StepResult::Done();

@@ -61,7 +61,7 @@ struct Policy {
   bool watches_alerts = true;
   // If Prometheus does not answer, the operation waits longer before it gives up, and finishes a node that is already
   // drained.
-  bool outlasts_prometheus_outage = false;
+  bool tolerates_prometheus_outage = false;
   // A node is not taken out if Pacemaker predicts that this would harm other resources.
   bool refuses_predicted_harm = true;
   // The first traffic baseline is measured during the preparation, before the first node has passed its gate.
@@ -73,7 +73,7 @@ struct Policy {
   bool tolerates_timeouts = false;
 
   bool changes_release() const { return release != Release::kUnchanged; }
-  bool tests_nodes() const { return smoke_tests != SmokeTests::kNoNode; }
+  bool runs_smoke_tests() const { return smoke_tests != SmokeTests::kNoNode; }
   bool node_may_leave_cluster() const { return may_fence || runs_task; }
 };
 

@@ -11,8 +11,8 @@
 
 namespace jettyfleet {
 
-// The PartsOf functions return the parts that a message describes, of which there is at least one. Messages that omit
-// the first part's target take it from `rollout`.
+// Each PartsOf function returns a message's parts, always at least one. If the message lacks the first part's path
+// (`target`), the path in `rollout` is used.
 std::vector<v1::RolloutPart> PartsOf(const v1::RolloutSpec& rollout);
 std::vector<v1::PartRelease> PartsOf(const v1::NodeRelease& release, const v1::RolloutSpec& rollout);
 std::vector<v1::PartOutcome> PartsOf(const v1::ArchiveOutcome& outcome, const v1::RolloutSpec& rollout);

@@ -11,7 +11,7 @@ namespace jettyfleet {
 
 ScenarioTraits TraitsOf(const v1::DrillSpec& spec) {
   const bool kills_corosync = spec.daemon() == v1::KillDaemon::DAEMON_COROSYNC;
-  const bool names_daemon = spec.daemon() != v1::KillDaemon::DAEMON_UNSPECIFIED;
+  const bool has_daemon_option = spec.daemon() != v1::KillDaemon::DAEMON_UNSPECIFIED;
   switch (spec.scenario()) {
     case v1::SCENARIO_UNIT_STOP:
       return {.stops_unit = true};
@@ -31,10 +31,10 @@ ScenarioTraits TraitsOf(const v1::DrillSpec& spec) {
     case v1::SCENARIO_NODE_CRASH:
       return {.takes_node = true, .fences_node = true};
     case v1::SCENARIO_DAEMON_KILL:
-      return {.takes_node = kills_corosync || !names_daemon, .kills_daemon = true};
+      return {.takes_node = kills_corosync || !has_daemon_option, .kills_daemon = true};
     case v1::SCENARIO_DC_LOSS:
-      return {.takes_node = kills_corosync || !names_daemon,
-              .fences_node = !names_daemon,
+      return {.takes_node = kills_corosync || !has_daemon_option,
+              .fences_node = !has_daemon_option,
               .aimed_at_dc = true,
               .kills_daemon = true};
     default:

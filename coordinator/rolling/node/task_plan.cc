@@ -64,7 +64,7 @@ StepResult FetchTaskPlan(const std::string& node, absl::Time since, StepContext*
   }
   context->WakeAt(deadline);
   if (!is_connected || (last != nullptr && !last->ended))
-    return StepResult::Waiting("the task to say what it would do").OnNode(node).Until(deadline);
+    return StepResult::Waiting("the task to say what it would do").WithNode(node).Until(deadline);
   v1::Action action;
   action.mutable_plan_task()->set_task(task.name());
   action.mutable_plan_task()->set_reboot(task.reboot());

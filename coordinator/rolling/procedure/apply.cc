@@ -38,7 +38,7 @@ absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
 
 // Returns true for the actions that have to be sent again if a node's run starts over. The switch of a release is not
 // among them, because it remains in effect.
-bool IsRepeatedInNextRun(const v1::Action& action) {
+bool MustBeRepeatedIfRunRestarts(const v1::Action& action) {
   return action.has_set_lb_server() || action.has_evict_node() || action.has_standby_node() ||
          action.has_cleanup_resource() || action.has_look_at_leftovers() || action.has_predict_transition() ||
          action.has_plan_task() || action.has_maintain_node();
@@ -60,7 +60,7 @@ absl::Status ApplyReturnToWaiting(const v1::JournalRecord& record, Operation* op
     if (first.empty()) first = member.node;
   }
   for (IssuedAction& action : operation->actions) {
-    if (action.node == node && !action.undo && IsRepeatedInNextRun(action.action)) action.of_past_visit = true;
+    if (action.node == node && !action.undo && MustBeRepeatedIfRunRestarts(action.action)) action.of_past_visit = true;
   }
   return absl::OkStatus();
 }

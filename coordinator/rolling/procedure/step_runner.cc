@@ -68,7 +68,7 @@ void PollStopConditions(const NodeRun& run, StepContext* context) {
 }
 
 // Says what TakeLock is waiting for while the operation does not hold the lock.
-StepResult WaitForLock(const Operation& operation) {
+StepResult DescribeWaitForLock(const Operation& operation) {
   const absl::Duration timeout = FromProto(operation.spec.gate_deadline());
   const absl::Time since = std::max(operation.began_at, operation.resumed_at);
   const IssuedAction* request = nullptr;
@@ -111,7 +111,7 @@ bool StepRunner::AcquireOrRenewLock() {
   const bool is_held = JudgeLock(context_->op).held;
   const LockVerdict lost =
       is_held ? KeepLock(context_) : TakeLock(FromProto(context_->op.spec.gate_deadline()), context_);
-  StepResult result = is_held ? StepResult::Done() : WaitForLock(context_->op);
+  StepResult result = is_held ? StepResult::Done() : DescribeWaitForLock(context_->op);
   if (decision_is_over()) result = StepResult::Recorded("a request for the lock");
   if (lost.has_value()) result = StepResult::Failed(lost->code(), lost->reason());
   return ApplyStepResult(/*node=*/"", "lock", result);
@@ -219,12 +219,12 @@ void StepRunner::ReportWait(const std::string& node, absl::string_view step_name
       ToProto(absl::Ceil(std::max(until - context_->now, absl::ZeroDuration()), absl::Seconds(1)));
 }
 
-const NodeSteps& StepRunner::StepsFor(const NodeRun& run) const {
+const NodeSteps& StepRunner::StepsForNode(const NodeRun& run) const {
   return run.was_broken() && !procedure_.per_broken_node.empty() ? procedure_.per_broken_node : procedure_.per_node;
 }
 
 absl::Span<const Step* const> StepRunner::CurrentSteps(const NodeRun& run) const {
-  const absl::Span<const Step* const> steps = StepsInState(StepsFor(run), run.step);
+  const absl::Span<const Step* const> steps = StepsInState(StepsForNode(run), run.step);
   for (std::size_t i = steps.size(); i-- > 0;) {
     const auto is_past = steps[i]->is_past_point_of_no_return;
     if (is_past != nullptr && is_past(run, *context_)) return steps.subspan(i);
@@ -274,7 +274,7 @@ bool StepRunner::RecoverFromLostLeases(const std::vector<const NodeRun*>& runs) 
 }
 
 void StepRunner::EnterNextState(const NodeRun& run, const std::string& remark) {
-  const NodeSteps& steps = StepsFor(run);
+  const NodeSteps& steps = StepsForNode(run);
   const v1::NodeStep next = NextState(steps, run, *context_);
   if (next == v1::NODE_STEP_DONE) return BuildReportAndFinishNode(run);
   RecordTransition(MakeStateTransition(run.node, next, remark));
@@ -290,7 +290,7 @@ void StepRunner::RecordTransition(const v1::StepEntered& move) {
   const Operation& operation = context_->op;
   const NodeRun* const run = FindActiveNodeRun(operation, move.node());
   const v1::NodeStep from = run == nullptr ? v1::NODE_STEP_WAITING : run->step;
-  const NodeSteps& steps = run == nullptr ? procedure_.per_node : StepsFor(*run);
+  const NodeSteps& steps = run == nullptr ? procedure_.per_node : StepsForNode(*run);
   if (!IsAllowedTransition(steps, from, move.step(), operation.is_stopped())) {
     return StopForBug(absl::StrCat("node ", move.node(), " may not go from ", v1::NodeStep_Name(from), " to ",
                                    v1::NodeStep_Name(move.step()), " in the procedure '", procedure_.name, "'"));

@@ -53,7 +53,7 @@ class StepRunner {
 
   // Adds a waiting step's reason, progress and time limit to the decision.
   void ReportWait(const std::string& node, absl::string_view step_name, const StepResult& result);
-  const NodeSteps& StepsFor(const NodeRun& run) const;
+  const NodeSteps& StepsForNode(const NodeRun& run) const;
   // Returns the steps of the node's current state, without those before a step that is past its point of no return.
   absl::Span<const Step* const> CurrentSteps(const NodeRun& run) const;
   const StepDeadline* CurrentDeadline(const NodeRun& run) const;

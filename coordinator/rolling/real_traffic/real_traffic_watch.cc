@@ -13,7 +13,7 @@ namespace jettyfleet {
 namespace {
 
 // Returns the counts of the probe for an application that is not the operation's own.
-TrafficView ProbeOfOtherApplication(const TrafficView& traffic, const std::string& resource) {
+TrafficView ProbeCountsOfOtherApplication(const TrafficView& traffic, const std::string& resource) {
   TrafficView probe;
   if (traffic.others.contains(resource)) probe.windows = traffic.others.at(resource);
   if (traffic.other_users.contains(resource)) probe.users = traffic.other_users.at(resource);
@@ -32,7 +32,7 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
     if (is_own) {
       watch.Update(operation, view, *traffic, now);
     } else {
-      watch.Update(operation, view, ProbeOfOtherApplication(*traffic, resource), now);
+      watch.Update(operation, view, ProbeCountsOfOtherApplication(*traffic, resource), now);
     }
     for (v1::RealTrafficReport& report : watch.Reports(view)) {
       report.set_resource(is_own ? "" : resource);
@@ -40,7 +40,7 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
     }
   }
   SetAwaitedTraffic(operation, view, now, traffic);
-  if (!operation.spec.budget().has_client_errors()) DiscountErrorsOfCommonCause(traffic);
+  if (!operation.spec.budget().has_client_errors()) SubtractErrorsSeenOnBothReleases(traffic);
 }
 
 void RealTrafficWatch::SetAwaitedTraffic(const Operation& operation, const ClusterView& view, absl::Time now,
@@ -55,7 +55,7 @@ void RealTrafficWatch::SetAwaitedTraffic(const Operation& operation, const Clust
   if (now >= WatchedUntil(operation)) baked_nodes_ = operation.visits.size();
 }
 
-void RealTrafficWatch::DiscountErrorsOfCommonCause(TrafficView* traffic) const {
+void RealTrafficWatch::SubtractErrorsSeenOnBothReleases(TrafficView* traffic) const {
   double errors = 0;
   for (const auto& [resource, watch] : watch_by_resource_) errors += watch.ErrorsOfCommonCause();
   for (const char* const window : {"", kAfterRepairsWindow}) {

@@ -25,7 +25,7 @@ class RealTrafficWatch {
 
  private:
   void SetAwaitedTraffic(const Operation& operation, const ClusterView& view, absl::Time now, TrafficView* traffic);
-  void DiscountErrorsOfCommonCause(TrafficView* traffic) const;
+  void SubtractErrorsSeenOnBothReleases(TrafficView* traffic) const;
 
   std::map<std::string, ApplicationTrafficWatch> watch_by_resource_;
   // The bake time after this many nodes has ended, and is not extended again.

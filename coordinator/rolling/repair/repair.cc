@@ -19,7 +19,7 @@
 namespace jettyfleet {
 namespace {
 
-bool IsRepairFinished(const Operation& operation, const std::string& node) {
+bool HasReachedRestoreOrEnded(const Operation& operation, const std::string& node) {
   return std::any_of(operation.visits.begin(), operation.visits.end(), [&node](const NodeRun& run) {
     return run.node == node && (run.ended || run.step >= v1::NODE_STEP_RESTORE);
   });
@@ -150,7 +150,7 @@ bool AwaitsMoreRepairs(const Operation& operation, const ClusterView& view) {
   const v1::ClusterFact& fact = dc->report.cluster();
   const std::set<std::string> started = StartedOn(fact, *resource);
   return std::any_of(operation.nodes.begin(), operation.nodes.end(), [&](const std::string& node) {
-    if (IsRepairFinished(operation, node) || IsAway(fact, node)) return false;
+    if (HasReachedRestoreOrEnded(operation, node) || IsAway(fact, node)) return false;
     const HostView* const host = ConnectedNode(view, node);
     return started.count(node) == 0 || !FailuresOf(fact, *resource, node).empty() ||
            (host != nullptr && HttpHealthy(*host, *resource) == v1::ANSWER_NO);
@@ -163,7 +163,7 @@ std::string WhyNodeIsSkipped(const Operation& operation, const ClusterView& view
   if (!IncludesRepairs(operation) || dc == nullptr || dc->fresh.cluster < since) return "";
   if (std::string away = WhyAway(dc->report.cluster(), node); !away.empty()) return away;
   if (ConnectedNode(view, node) == nullptr) {
-    return now < since + OptionalWaitLimit(operation.spec) ? "" : "its agent is not connected";
+    return now < since + TimeoutForOptionalReports(operation.spec) ? "" : "its agent is not connected";
   }
   const IssuedAction* const staging = operation.LastAttempt(StagingPurpose(operation, node, /*part=*/0));
   if (staging == nullptr || !staging->ended || staging->unanswered) return "";
@@ -200,20 +200,21 @@ bool HasRepairFailed(const Operation& operation) {
 bool StoppedAfterRepairs(const Operation& operation) {
   if (!operation.stop.has_value()) return false;
   const v1::StopRequested::Cause cause = operation.stop->cause();
-  const bool is_by_budget = cause == v1::StopRequested::CAUSE_BUDGET;
-  if (!is_by_budget && cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT) return false;
-  if (is_by_budget && WereAllNodesBroken(operation)) return true;
+  const bool was_stopped_by_budget = cause == v1::StopRequested::CAUSE_BUDGET;
+  if (!was_stopped_by_budget && cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT)
+    return false;
+  if (was_stopped_by_budget && WereAllNodesBroken(operation)) return true;
   bool any_repaired = false;
   for (const NodeRun& run : operation.visits) {
     if (!MayHaveChanged(operation, run.node)) continue;
     if (!run.was_broken()) return false;
-    // Only a rollback gets a release that causes errors off a node that still has clients.
-    if (is_by_budget && !operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, run.node)) return false;
+    // A node that was not kept out of rotation still gives its clients errors, so it needs the rollback.
+    if (was_stopped_by_budget && !operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, run.node)) return false;
     any_repaired = true;
   }
   return any_repaired;
 }
 
-absl::Duration OptionalWaitLimit(const v1::DrillSpec& spec) { return FromProto(spec.gate_deadline()) / 2; }
+absl::Duration TimeoutForOptionalReports(const v1::DrillSpec& spec) { return FromProto(spec.gate_deadline()) / 2; }
 
 }  // namespace jettyfleet

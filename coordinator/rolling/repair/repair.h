@@ -13,7 +13,8 @@
 
 namespace jettyfleet {
 
-// Returns true if the operation has repaired a node, is repairing one, or was planned for one without an instance.
+// Returns true if the operation has repaired a node, is repairing one, or covers a node that ran no instance at the
+// start.
 bool IncludesRepairs(const Operation& operation);
 
 // Returns true if the work that is under way on `node` is a repair.
@@ -40,7 +41,8 @@ struct HealthAssessment {
 HealthAssessment AssessNodeHealth(const ClusterView& view, const v1::ResourceDescription& resource,
                                   const std::string& node, absl::Time since);
 
-// Returns the cluster members on which the resource has failed and that run no instance of it now.
+// Returns the cluster members on which the resource has failed and that run no instance of it now. Members that are
+// offline, in standby or in maintenance are left out.
 std::set<std::string> BrokenNodes(const v1::ClusterFact& fact, const v1::ResourceDescription& resource);
 
 // Returns true if the node runs an instance that has passed its health check since `since`, and a load balancer, if
@@ -49,7 +51,7 @@ bool TakesClients(const ClusterView& view, const v1::ClusterFact& fact, const v1
                   const std::string& node, absl::Time since);
 
 // Returns why a repair has to skip the node, such as its being offline, or "" if reports since `since` show no reason.
-// A disconnected agent counts as a reason only after OptionalWaitLimit.
+// A disconnected agent counts as a reason only after TimeoutForOptionalReports.
 std::string WhyNodeIsSkipped(const Operation& operation, const ClusterView& view, const std::string& node,
                              absl::Time since, absl::Time now);
 
@@ -59,8 +61,8 @@ bool IsAway(const v1::ClusterFact& fact, const std::string& node);
 // Returns true if an operator or another operation keeps the server out of rotation. A repair leaves it that way.
 bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const ServerRef& server);
 
-// Returns true if the operation has stopped at a node that was down before its update and is still down. That node
-// keeps the new release, because its previous one was no better.
+// Returns true if the operation has stopped, and a node that was down before its turn has not passed its health check
+// and its smoke test since. Such a node is not rolled back, because its previous release was no better.
 bool HasRepairFailed(const Operation& operation);
 
 // Returns true if the operation was stopped after it had changed only nodes that did not serve properly before, so that
@@ -69,7 +71,7 @@ bool HasRepairFailed(const Operation& operation);
 bool StoppedAfterRepairs(const Operation& operation);
 
 // Returns how long to wait for a report or an agent that the operation can do without: half of the gate's deadline.
-absl::Duration OptionalWaitLimit(const v1::DrillSpec& spec);
+absl::Duration TimeoutForOptionalReports(const v1::DrillSpec& spec);
 
 }  // namespace jettyfleet
 

@@ -29,7 +29,8 @@ namespace {
 
 bool WasDc(const Operation& operation, const NodeRun& run) {
   for (const IssuedAction& action : operation.actions) {
-    // Evictions and standbys are always sent to the DC's agent, so the node was the DC if it got its own.
+    // Evictions and standbys are always sent to the DC's agent, so the node was the DC if its own eviction or standby
+    // was sent to it.
     const bool in_cib = action.action.has_evict_node() || action.action.has_standby_node();
     if (in_cib && action.node == run.node && action.host == run.node) return true;
   }

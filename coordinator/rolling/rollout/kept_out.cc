@@ -10,7 +10,7 @@
 namespace jettyfleet {
 namespace {
 
-bool InstallsReleaseUnderTest(const Policy& policy) { return policy.changes_release() && policy.tests_nodes(); }
+bool InstallsReleaseUnderTest(const Policy& policy) { return policy.changes_release() && policy.runs_smoke_tests(); }
 
 bool AwaitsRollback(const Operation& operation, const std::string& node) {
   const NodeVisit* const run = FindBy(operation.visits, &NodeVisit::node, node);
@@ -48,7 +48,7 @@ std::vector<std::string> NodesKeptOut(const Operation& operation) {
 }
 
 bool KeepsAddressesAway(const Operation& operation, const v1::ClusterDescription& description, const NodeVisit& run) {
-  if (!operation.is_stopped() || !operation.policy.tests_nodes()) return false;
+  if (!operation.is_stopped() || !operation.policy.runs_smoke_tests()) return false;
   if (IsKeptOut(operation, run.node)) return true;
   const SmokeState test = SmokeStateOf(operation, description, run.node, operation.spec.resource());
   if (test == SmokeState::kFailed) return true;
@@ -84,7 +84,8 @@ v1::QuarantinedNode QuarantineAfter(const Operation& operation, const v1::Cluste
                                                      : v1::QUARANTINE_CAUSE_FAILED_TEST);
     quarantine.set_problem(absl::StrCat("it has the release of a failed rollout: ", operation.stop->reason()));
   } else if (HasFailedCheckBeforeUndrain(operation, node)) {
-    // The failed smoke test of another application on the node is no reason to suspect this one.
+    // This application has passed its own smoke test or had none, so a failed verdict belongs to another application on
+    // the node, and changes nothing here.
     const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, node);
     if (verdict != nullptr && !verdict->passed()) return quarantine;
     quarantine.set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);

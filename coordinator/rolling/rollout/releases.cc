@@ -122,13 +122,14 @@ v1::MarkReleases MarkOne(const StepContext& context, const Part& part, const std
   return marks;
 }
 
-// Returns one action that writes to the CIB what `marks_of` returns for each part of the release. Parts with nothing to
-// write are left out.
-v1::MarkReleases OfAllParts(const StepContext& context, absl::FunctionRef<v1::MarkReleases(const Part&)> marks_of) {
+// Returns one action that writes to the CIB what `cib_entries_for_part` returns for each part of the release. Parts
+// with nothing to write are left out.
+v1::MarkReleases OfAllParts(const StepContext& context,
+                            absl::FunctionRef<v1::MarkReleases(const Part&)> cib_entries_for_part) {
   if (context.dc == nullptr) return {};
   std::vector<v1::MarkReleases> parts;
   for (const v1::RolloutPart& part : PartsOf(context.op.spec.rollout()))
-    parts.push_back(marks_of({part.target(), parts.size()}));
+    parts.push_back(cib_entries_for_part({part.target(), parts.size()}));
   // Even an action that writes nothing names the first part's location rule, because callers look that rule up in the
   // CIB.
   v1::MarkReleases marks = parts.front();

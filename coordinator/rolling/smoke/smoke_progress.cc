@@ -101,7 +101,7 @@ bool AreAttemptsOver(const Operation& operation, const std::vector<const IssuedA
 std::optional<SmokeTestPlan> DueSmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                                           const std::string& node, const std::string& resource) {
   const v1::DrillSpec& spec = operation.spec;
-  const bool is_suspect = operation.policy.tests_nodes() && IsSuspect(spec, node);
+  const bool is_suspect = operation.policy.runs_smoke_tests() && IsSuspect(spec, node);
   if (!is_suspect && !TestsEveryNode(operation)) return std::nullopt;
   std::optional<SmokeTestPlan> plan =
       PlanSmokeTest(description, resource, operation.policy.changes_release() || is_suspect);
@@ -161,7 +161,7 @@ absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& 
 std::vector<v1::Remark> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description) {
   const std::string& resource = operation.spec.resource();
   const std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, operation.policy.changes_release());
-  if (!operation.policy.tests_nodes() || !plan.has_value() || !operation.Touched()) return {};
+  if (!operation.policy.runs_smoke_tests() || !plan.has_value() || !operation.Touched()) return {};
   if (operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes) {
     return {MakeRemark(v1::REMARK_CODE_ROLLBACK_IS_TESTED,
                        "this rollback tests the nodes, because it restores a release that has failed before")};

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
 #include "absl/strings/string_view.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
@@ -57,25 +56,26 @@ StepResult AwaitEndOfBake(const std::vector<const NodeRun*>& runs, absl::Time en
     return StepResult::Watching(awaited->is_suspect
                                     ? "real traffic, to see whether a difference from the other nodes is chance"
                                     : "real traffic")
-        .OnNode(awaited->node)
+        .WithNode(awaited->node)
         .WithProgress(awaited->requests, awaited->needed, "requests")
         .Until(end + kLongerForRealTraffic);
   }
   if (context.now < end) {
-    return StepResult::Watching("its health during the bake time")
-        .OnNode(absl::StrJoin(runs, ", ", [](std::string* out, const NodeRun* run) { out->append(run->node); }))
+    return StepResult::Watching(runs.size() == 1 ? "its health during the bake time"
+                                                 : "the nodes' health during the bake time")
+        .WithNode(runs.size() == 1 ? runs.front()->node : "")
         .Until(end);
   }
   for (const NodeRun* const run : runs) {
     if (SlowerThanBefore(operation, traffic, *run, /*is_over=*/true).has_value()) {
       return StepResult::Waiting("its responses to get faster, as it may still be warming up")
-          .OnNode(run->node)
+          .WithNode(run->node)
           .Until(WatchedSince(operation) + kWarmUpTime);
     }
     // A slow node gives few responses, so the bake time is extended until there are enough to compare latencies.
     if (HasTooFewAnswers(operation, traffic, *run) && context.now < end + kLongerForAnswers) {
       return StepResult::Waiting("enough test responses to compare response times")
-          .OnNode(run->node)
+          .WithNode(run->node)
           .Until(end + kLongerForAnswers);
     }
   }
@@ -89,10 +89,10 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   if (end == absl::InfinitePast() || AwaitsMoreRepairs(operation, context->view)) return StepResult::Done();
   context->WakeAt(end);
   const std::vector<const NodeRun*> runs = NodesToWatchDuringBake(operation);
-  const bool is_warm_and_over = context->now >= std::max(end, WatchedSince(operation) + kWarmUpTime);
+  const bool are_bake_and_warm_up_over = context->now >= std::max(end, WatchedSince(operation) + kWarmUpTime);
   for (const NodeRun* const run : runs) {
     const std::optional<std::string> slower =
-        SlowerThanBefore(operation, context->input.traffic, *run, is_warm_and_over);
+        SlowerThanBefore(operation, context->input.traffic, *run, are_bake_and_warm_up_over);
     if (slower.has_value()) return StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *slower);
   }
   StepResult waiting = AwaitEndOfBake(runs, end, *context);

@@ -7,7 +7,8 @@ namespace jettyfleet {
 namespace {
 
 StepResult TakeBaselineIfHealthy(const NodeRun& run, StepContext* context) {
-  const absl::Time give_up_at = context->op.Since(run, v1::NODE_STEP_BASELINE) + OptionalWaitLimit(context->op.spec);
+  const absl::Time give_up_at =
+      context->op.Since(run, v1::NODE_STEP_BASELINE) + TimeoutForOptionalReports(context->op.spec);
   context->WakeAt(give_up_at);
   if (AwaitsMoreRepairs(context->op, context->view) || context->now >= give_up_at) return StepResult::Done();
   return TakeBaseline(run, context).Until(give_up_at);

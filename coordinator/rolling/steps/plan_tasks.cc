@@ -44,7 +44,8 @@ StepResult CheckTaskPlansOfAllNodes(StepContext* context) {
     if (all.failed()) break;
   }
   if (!all.done())
-    return std::move(all).OnNode("").WithProgress(plans.size() - absl::c_count(plans, nullptr), plans.size(), "nodes");
+    return std::move(all).WithNode("").WithProgress(plans.size() - absl::c_count(plans, nullptr), plans.size(),
+                                                    "nodes");
   const std::vector<std::string> objections = ProblemsInTaskPlans(plans);
   if (objections.empty()) return StepResult::Done();
   return StepResult::Failed(v1::RESULT_CODE_TASK_CANNOT_RUN, absl::StrJoin(objections, "; "));

@@ -122,7 +122,7 @@ StepResult PutBrokenNodesFirst(const NodeRun& run, StepContext* context) {
       absl::c_all_of(group, [](const NodeRun* member) { return member->step == v1::NODE_STEP_GATE; });
   if (!are_all_at_gate || context->resource == nullptr) return StepResult::Done();
   const absl::Time since = context->op.Since(run, v1::NODE_STEP_GATE);
-  const absl::Time settled_at = since + OptionalWaitLimit(context->op.spec);
+  const absl::Time settled_at = since + TimeoutForOptionalReports(context->op.spec);
   // The choice waits for every host's health report, but only until `settled_at`. Returning Done meanwhile is safe: the
   // next step, `precheck`, polls for the reports and does not pass without them.
   const bool can_choose =

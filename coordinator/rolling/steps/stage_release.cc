@@ -24,14 +24,14 @@ namespace {
 // Returns advice to append to a staging error. Old agents refuse a jar or a tree, because they mistake it for a
 // configuration. They are recognized by lacking `compares_archives`.
 const char* UpdateAdvice(const v1::RolloutPart& part, const HostView* host) {
-  const bool may_be_too_old =
+  const bool may_agent_be_too_old =
       host != nullptr && !host->compares_archives && !IsConfigurationPart(part) && !IsWarPath(part.target());
-  return may_be_too_old ? "; if the node's agent is older than the coordinator, update the agent" : "";
+  return may_agent_be_too_old ? "; if the node's agent is older than the coordinator, update the agent" : "";
 }
 
 StepResult StageOnNode(const std::string& node, absl::Time since, StepContext* context) {
   const Operation& operation = context->op;
-  context->WakeAt(since + OptionalWaitLimit(operation.spec));
+  context->WakeAt(since + TimeoutForOptionalReports(operation.spec));
   // During a repair, a node that is unreachable or cannot get the release is skipped, so that it holds up no other.
   if (!WhyNodeIsSkipped(operation, context->view, node, since, context->now).empty()) return StepResult::Done();
   const std::vector<v1::RolloutPart> parts = PartsOf(operation.spec.rollout());

@@ -21,7 +21,7 @@ namespace {
 // Waits a limited time for each node to say whether it passes its health check now.
 StepResult AwaitHealthReports(StepContext* context) {
   const absl::Time since = std::max(context->op.began_at, context->op.resumed_at);
-  const absl::Time give_up_at = since + OptionalWaitLimit(context->op.spec);
+  const absl::Time give_up_at = since + TimeoutForOptionalReports(context->op.spec);
   const bool have_all_reported = absl::c_all_of(context->view.nodes, [since](const auto& entry) {
     return !entry.second.connected || entry.second.fresh.http >= since;
   });
@@ -57,14 +57,14 @@ StepResult RunTrial(const std::string& node, const SmokeTestPlan& plan, StepCont
   const std::vector<const IssuedAction*> attempts = context->op.Attempts(purpose);
   if (AreAttemptsOver(context->op, attempts)) return StepResult::Done();
   if (!attempts.empty() && !attempts.back()->ended)
-    return StepResult::Waiting("the result of the smoke test before any change").OnNode(node);
+    return StepResult::Waiting("the result of the smoke test before any change").WithNode(node);
   return context->Send(node, node, purpose, SmokeTestAction(plan, context->view, node), SmokeTestTimeout(plan));
 }
 
 StepResult Refusal(const IssuedAction& trial, const Application& application) {
   const std::string subject = application.is_own ? "node" : absl::StrCat(application.resource->name(), " on node");
   if (!trial.Answered(v1::ActionResult::OUTCOME_DONE)) {
-    return StepResult::Failed(v1::RESULT_CODE_SMOKE_TRIAL_FAILED,
+    return StepResult::Failed(v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE,
                               absl::StrCat(subject, " ", trial.node, " ", DescribeSmokeTestProblem(trial.result)));
   }
   const v1::SmokeTestResult& verdict = trial.result.smoke_test();
@@ -72,7 +72,7 @@ StepResult Refusal(const IssuedAction& trial, const Application& application) {
       verdict.output().empty() ? ""
                                : absl::StrCat(" (its output ends with: ", absl::StrJoin(verdict.output(), " | "), ")");
   return StepResult::Failed(
-      v1::RESULT_CODE_SMOKE_TRIAL_FAILED,
+      v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE,
       absl::StrCat(subject, " ", trial.node, " already fails the smoke test before any change: ", verdict.problem(),
                    output,
                    "; correct smoke_test in the description, or use --smoke-test no-trial if this rollout is meant to "

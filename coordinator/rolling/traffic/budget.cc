@@ -102,7 +102,8 @@ const v1::TrafficSummary& ReportedOut(const Operation& operation, const NodeVisi
 }
 
 // Sums up the test traffic of an operation with repairs, but only while no node was known to be broken.
-Spent SpentOutsideRepairs(const Operation& operation, const TrafficWindows& windows, const std::string& resource) {
+Spent BudgetSpentOutsideRepairs(const Operation& operation, const TrafficWindows& windows,
+                                const std::string& resource) {
   // Each period that counts is mapped to its figures in a node's report, which are used if a restart of the coordinator
   // has lost the probe's own.
   std::map<std::string, const v1::TrafficSummary*> counted;
@@ -128,7 +129,7 @@ Spent SpentOutsideRepairs(const Operation& operation, const TrafficWindows& wind
 
 // Sums up the test traffic that counts against the budget.
 Spent SpentBy(const Operation& operation, const TrafficWindows& windows, const std::string& resource) {
-  if (IncludesRepairs(operation)) return SpentOutsideRepairs(operation, windows, resource);
+  if (IncludesRepairs(operation)) return BudgetSpentOutsideRepairs(operation, windows, resource);
   Spent spent;
   if (const v1::TrafficSummary* const all = FeltIn(windows, "")) {
     Add(*all, &spent);

@@ -472,7 +472,7 @@ absl::Status RolloutDesk::Resume() {
       return absl::DataLossError(found.message());
     }
     registry_.Expect(rollout.cluster);
-    UpdateNewReleases(rollout);
+    RecordRecentlyDeployedRelease(rollout);
   }
   const auto newest = operations_.Newest(absl::InfinitePast(), [](const v1::DrillSpec&) { return true; });
   if (!newest.ok()) return newest.status();
@@ -530,7 +530,7 @@ void RolloutDesk::FollowUp(const Operation& ended) {
                         "; run 'jettyfleet rollout rollback ", ended.id, "'"));
 }
 
-void RolloutDesk::UpdateNewReleases(const Operation& operation) {
+void RolloutDesk::RecordRecentlyDeployedRelease(const Operation& operation) {
   const ClusterView* const view = registry_.Find(operation.cluster);
   if (view == nullptr) return;
   std::map<std::string, ClusterView::NewRelease> releases = view->new_releases;
@@ -539,7 +539,7 @@ void RolloutDesk::UpdateNewReleases(const Operation& operation) {
 }
 
 void RolloutDesk::OnOperation(const Operation& operation) {
-  UpdateNewReleases(operation);
+  RecordRecentlyDeployedRelease(operation);
   if (operation.end.has_value()) FollowUp(operation);
   std::vector<std::string> contents = ContentsOf(operation.spec.rollout());
   // A node unpacks a tree again if the one that it goes back to is damaged.

@@ -78,7 +78,7 @@ class RolloutDesk : public Desk {
   // Adds the nodes to a continuation that were left out of its earlier parts, and have caught up with the old release.
   void AddNodesThatCaughtUp(const Operation& rollout, v1::DrillSpec* continuation) const;
   void FollowUp(const Operation& ended);
-  void UpdateNewReleases(const Operation& operation);
+  void RecordRecentlyDeployedRelease(const Operation& operation);
   // Gives a rollback's configurations the version that they go back to; none where nodes had them by themselves.
   void NameConfigurations(v1::DrillSpec* back) const;
   // FAILED_PRECONDITION: the rollout went on as another, which `command` is to name instead.

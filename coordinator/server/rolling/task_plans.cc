@@ -28,12 +28,12 @@ std::string ErrorOf(const v1::ActionResult& result) {
 void SetNotTried(const std::string& why, v1::PlannedVisit* visit) {
   if (!visit->changes_error().empty()) return;
   visit->set_changes_error(absl::StrCat("not tried: ", why));
-  visit->set_not_tried(true);
+  visit->set_node_was_not_asked(true);
 }
 
-void SetRefused(const std::string& why, v1::PlannedVisit* visit) {
+void MarkReleaseAsRefused(const std::string& why, v1::PlannedVisit* visit) {
   visit->set_changes_error(why);
-  visit->set_not_tried(false);
+  visit->set_node_was_not_asked(false);
 }
 
 void AddComparison(const v1::RolloutPart& part, const v1::ActionResult& result, v1::PlannedVisit* visit) {
@@ -44,7 +44,7 @@ void AddComparison(const v1::RolloutPart& part, const v1::ActionResult& result, 
   if (result.outcome() != v1::ActionResult::OUTCOME_REFUSED && !IsConfigurationPart(part)) {
     return SetNotTried(ErrorOf(result), visit);
   }
-  SetRefused(ErrorOf(result), visit);
+  MarkReleaseAsRefused(ErrorOf(result), visit);
 }
 
 // Returns why the node cannot be asked about a file or tree, or an empty string.
@@ -64,7 +64,7 @@ void MarkNotTried(bool compare_archives, v1::PlanRolloutResponse* response) {
     return IsConfigurationPart(part) || (compare_archives && part.kind() == v1::RELEASE_KIND_TREE);
   });
   for (v1::PlannedVisit& visit : *response->mutable_visits()) {
-    visit.set_not_tried(compares || response->spec().rollout().has_task());
+    visit.set_node_was_not_asked(compares || response->spec().rollout().has_task());
     if (response->spec().rollout().has_task()) {
       visit.set_task_error(kNotTried);
     } else if (compares) {
@@ -117,7 +117,7 @@ void AskForChanges(Agents& agents, const ClusterView& view, const std::string& i
       const std::string name = absl::StrCat(visit->node(), "/compare-", number);
       const absl::Duration time = part.kind() == v1::RELEASE_KIND_TREE ? kTreeComparisonTime : kComparisonTime;
       const bool asked = agents.Look(view, visit->node(), id, name, action, time, answered);
-      if (!asked) SetRefused("its agent is not connected", visit);
+      if (!asked) MarkReleaseAsRefused("its agent is not connected", visit);
     }
   }
 }

@@ -24,7 +24,8 @@ std::vector<int> SecondsWithLines(const v1::OperationReport& report) {
   std::vector<int> seconds;
   for (int second = 0; second < 30; ++second) {
     const bool has_other_output = second == 0;
-    if (!announcer.LinesDue(report, has_other_output, absl::FromUnixSeconds(second)).empty()) seconds.push_back(second);
+    if (!announcer.LinesToPrint(report, has_other_output, absl::FromUnixSeconds(second)).empty())
+      seconds.push_back(second);
   }
   return seconds;
 }

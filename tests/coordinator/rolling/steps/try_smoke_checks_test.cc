@@ -24,7 +24,7 @@ TEST(TrySmokeChecksTest, TriesTheTestOnAllNodesAtOnce) {
 }
 
 TEST(TrySmokeChecksTest, RefusesOnlyATestThatPassesNowhere) {
-  EXPECT_EQ(RunAfterTrials(false, false).result.code(), v1::RESULT_CODE_SMOKE_TRIAL_FAILED);
+  EXPECT_EQ(RunAfterTrials(false, false).result.code(), v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE);
   EXPECT_TRUE(RunAfterTrials(false, true).result.done());
 }
 
