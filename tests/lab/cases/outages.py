@@ -64,8 +64,8 @@ def test_the_budget_applies_again_once_the_broken_node_serves(lab):
     # A good release ends the node's quarantine, which the next test needs whether this one passes or not.
     _mended(lab, war=None, nodes=[])
     check(report["code"] == "RESULT_CODE_BUDGET_EXCEEDED" and "failed; the limit is 0" in report["reason"], str(report))
-    codes = {remark["code"] for remark in report["codedRemarks"]}
-    check({"REMARK_CODE_NODE_KEPT_OUT", "REMARK_CODE_ROLLBACK_OMITTED"} <= codes, str(report))
+    check(report["keptOut"] == [node], str(report))
+    check("REMARK_CODE_ROLLBACK_OMITTED" in {remark["code"] for remark in report["codedRemarks"]}, str(report))
 
 
 def _has_no_power(lab):
