@@ -31,6 +31,10 @@ std::vector<v1::OperationEnded> RunRollout(SimSetup setup) {
   EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), testing::IsEmpty());
   std::vector<v1::OperationEnded> ends;
   for (const HistoryEvent& event : world.history().events()) {
+    // Failures in a bake time have to stop the rollout before a healthy node gets its turn.
+    if (ends.empty() && event.record.step_entered().step() == v1::NODE_STEP_BASELINE) {
+      EXPECT_THAT(setup.sick, testing::Contains(event.record.step_entered().node()));
+    }
     if (event.record.has_operation_ended()) ends.push_back(event.record.operation_ended());
   }
   return ends;
