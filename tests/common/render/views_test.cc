@@ -28,6 +28,13 @@ TEST(StatusViewTest, Healthy) {
   EXPECT_EQ(absl::StrReplaceAll(coloured, {{"\x1b[32m", ""}, {"\x1b[2m", ""}, {"\x1b[0m", ""}}), plain);
 }
 
+TEST(StatusViewTest, SaysWhatTheRunningOperationWaitsFor) {
+  auto status = ReadMessage<v1::GetStatusResponse>("status_healthy.txtpb");
+  status.mutable_clusters(0)->set_running_operation("ro-1");
+  status.mutable_clusters(0)->add_waits()->set_reason("watching real traffic");
+  ExpectShows(RenderStatus(status, false), {"running: ro-1", "watching real traffic"});
+}
+
 // Every kind of trouble at once: nothing unknown may look well, nor anything that a lost agent said last.
 TEST(StatusViewTest, Troubled) {
   ExpectGolden(RenderStatus(ReadMessage<v1::GetStatusResponse>("status_troubled.txtpb"), false), "status_troubled.txt");

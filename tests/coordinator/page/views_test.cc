@@ -90,6 +90,19 @@ TEST(PageViews, AScheduleThatRestsSaysWhatEndsThat) {
   EXPECT_THAT(content, Not(HasSubstr("waiting for its next window")));
 }
 
+TEST(PageViews, ARunningOperationSaysWhatItWaitsFor) {
+  v1::OperationReport report;
+  report.set_id("ro-1");
+  report.set_state(v1::OPERATION_STATE_RUNNING);
+  report.add_waits()->set_reason("waiting for <shop>");
+  v1::ClusterStatus cluster;
+  cluster.set_running_operation("ro-1");
+  *cluster.mutable_waits() = report.waits();
+  const absl::Time now = absl::UnixEpoch();
+  EXPECT_THAT(ClusterPage(cluster, {}, now).content, HasSubstr("waiting for &lt;shop&gt;"));
+  EXPECT_THAT(OperationPage(report, {}, {}, now).content, HasSubstr("waiting for &lt;shop&gt;"));
+}
+
 TEST(PageViews, WhatPeopleTypedStaysText) {
   v1::GetStatusResponse all;
   v1::ClusterStatus& cluster = Add(kTyped, v1::ANSWER_NO, &all);
