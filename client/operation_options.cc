@@ -113,7 +113,7 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
   start.add_option_function<uint32_t>(
       "--budget-failed", [spec](uint32_t value) { spec->mutable_budget()->set_failed_requests(value); },
       "Maximum number of failed test requests (default 0; in drills of unplanned failures, the number of requests sent "
-      "in 5s)");
+      "in 5s; a rollout by default counts only those that taking a node out has caused, and compares the rest)");
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
       "Maximum number of extra errors for real clients, on top of their normal error rate, as counted by HAProxy "
@@ -230,7 +230,7 @@ void AddSlower(CLI::App& command, v1::DrillSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--budget-slower", [spec](uint32_t percent) { spec->mutable_budget()->set_slower_percent(percent); },
-          "Maximum increase of a node's median response time after the update, in percent; 0 disables the check "
+          "How much slower than the others an updated node may stay, in percent; 0 disables the check "
           "(default 50)")
       ->check(CLI::Range(0, 10'000));
 }
@@ -319,8 +319,13 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
           "(default 1)")
       ->check(CLI::Range(1, 16));
   AddDurationOption(command, "--bake",
-                    "How long to monitor each updated node before moving on to the next (default 10s)",
+                    "How long to monitor each updated node before moving on to the next (default 10s; shorter once the "
+                    "release has been seen to work, and 2m with alerts.stop_on)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
+  AddDurationOption(command, "--start-deadline",
+                    "How long a new release may take until it first answers, as when it migrates a database; the "
+                    "rollout then pauses and leaves it running (default 10m)",
+                    [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(command, "--on-failure",

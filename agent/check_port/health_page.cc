@@ -8,12 +8,14 @@
 #include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "agent/check_port/connect.h"
+#include "common/http/final_header.h"
 #include "common/http/http_stream.h"
 #include "common/log.h"
 
@@ -38,10 +40,7 @@ class HealthPage::Exchange : public std::enable_shared_from_this<Exchange> {
       : page_(std::move(page)),
         stream_(page_->io_, page_->settings_.tls ? &page_->tls_ : nullptr),
         done_(std::move(done)) {
-    // A longer page is cut off at the end of `body_`, and is no error.
-    parser_.body_limit(std::numeric_limits<uint64_t>::max());
-    parser_.header_limit(kMaxPageHeaderBytes);
-    parser_.skip(page_->settings_.method == "HEAD");
+    MakeParser();
   }
 
   void Start(bool with_proxy_header) {
@@ -75,20 +74,35 @@ class HealthPage::Exchange : public std::enable_shared_from_this<Exchange> {
     boost::asio::async_write(stream_, boost::asio::buffer(output_), Then(&Exchange::Read));
   }
 
+  http::response_parser<http::buffer_body>& MakeParser() {
+    parser_.emplace();
+    // A longer page is cut off at the end of `body_`, and is no error.
+    parser_->body_limit(std::numeric_limits<uint64_t>::max());
+    parser_->header_limit(kMaxPageHeaderBytes);
+    parser_->skip(page_->settings_.method == "HEAD");
+    return *parser_;
+  }
+
   void Read() {
+    ReadFinalHeader(
+        stream_, input_, *parser_, [this]() -> http::response_parser<http::buffer_body>& { return MakeParser(); },
+        [self = shared_from_this()](const error_code& error) { error ? self->done_({}) : self->ReadBody(); });
+  }
+
+  void ReadBody() {
     body_.resize(kMaxPageBytes);
-    parser_.get().body().data = body_.data();
-    parser_.get().body().size = body_.size();
-    http::async_read(stream_, input_, parser_,
+    parser_->get().body().data = body_.data();
+    parser_->get().body().size = body_.size();
+    http::async_read(stream_, input_, *parser_,
                      [self = shared_from_this()](const error_code& error, std::size_t) { self->Finish(error); });
   }
 
   void Finish(const error_code& error) {
-    const bool has_ended = IsClosedWithoutFarewell(error) && parser_.is_header_done() && parser_.need_eof();
+    const bool has_ended = IsClosedWithoutFarewell(error) && parser_->is_header_done() && parser_->need_eof();
     if (error && error != http::error::need_buffer && !has_ended) return done_({});
-    body_.resize(body_.size() - parser_.get().body().size);
-    CheckResponse response = {.status = parser_.get().result_int(), .body = std::move(body_), .headers = ""};
-    for (const auto& header : parser_.get()) {
+    body_.resize(body_.size() - parser_->get().body().size);
+    CheckResponse response = {.status = parser_->get().result_int(), .body = std::move(body_), .headers = ""};
+    for (const auto& header : parser_->get()) {
       const std::string value(header.value());
       if (header.name() == http::field::set_cookie) page_->StoreCookie(value);
       if (header.name() == http::field::content_type || header.name() == http::field::content_encoding) {
@@ -103,7 +117,7 @@ class HealthPage::Exchange : public std::enable_shared_from_this<Exchange> {
   const std::function<void(const CheckResponse&)> done_;
   std::string output_;
   boost::beast::flat_buffer input_{kMaxPageBytes};
-  http::response_parser<http::buffer_body> parser_;
+  std::optional<http::response_parser<http::buffer_body>> parser_;
   std::string body_;
 };
 

@@ -134,6 +134,7 @@ void ReadResponses(const Row& row, const std::map<std::string, std::size_t>& col
   count->set_balanced(number("lbtot"));
   count->set_aborted(number("srv_abrt"));
   if (Cell(row, columns, "hrsp_4xx").empty()) return;
+  count->set_status_3xx(number("hrsp_3xx"));
   count->set_status_4xx(number("hrsp_4xx"));
   count->set_responses(number("hrsp_1xx") + number("hrsp_2xx") + number("hrsp_3xx") + number("hrsp_4xx") +
                        number("hrsp_5xx") + number("hrsp_other"));

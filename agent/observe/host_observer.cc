@@ -240,7 +240,8 @@ absl::StatusOr<std::unique_ptr<ApplicationClient>> HostObserver::OpenApplication
 
 void HostObserver::ReadLogIfUnhealthy(const v1::HttpFact& http) {
   const auto resource = resources_.find(http.resource());
-  if (resource == resources_.end() || http.healthy() != v1::ANSWER_NO || http.status() == 0) return;
+  if (resource == resources_.end() || http.healthy() != v1::ANSWER_NO) return;
+  if (http.status() == 0) return units_.NoteMissingAnswer(resource->second.unit());
   units_.NoteFailingHealthCheck(resource->second.unit(), http.status());
 }
 

@@ -14,6 +14,7 @@
 #include <ctime>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -21,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "common/health_headers.h"
+#include "common/http/final_header.h"
 #include "common/http/http_stream.h"
 #include "common/pki/openssl_ptr.h"
 #include "common/proto_time.h"
@@ -124,9 +126,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
         done_(std::move(done)),
         began_(absl::Now()) {
     // None that is an error: what is read is bounded by `body_`.
-    parser_.body_limit(std::numeric_limits<uint64_t>::max());
-    parser_.header_limit(kMaxResponseHeaderBytes);
-    parser_.skip(described_.method == "HEAD");
+    MakeParser();
   }
 
   void Begin() {
@@ -148,6 +148,16 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
  private:
+  using Parser = http::response_parser<http::buffer_body>;
+
+  Parser& MakeParser() {
+    parser_.emplace();
+    parser_->body_limit(std::numeric_limits<uint64_t>::max());
+    parser_->header_limit(kMaxResponseHeaderBytes);
+    parser_->skip(described_.method == "HEAD");
+    return *parser_;
+  }
+
   // Without its port.
   std::string HostName() const { return request_.host.substr(0, request_.host.rfind(':')); }
 
@@ -209,35 +219,36 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   }
 
   void Read() {
-    http::async_read_header(stream_, buffer_, parser_,
-                            [self = shared_from_this()](const beast::error_code& error, std::size_t) {
-                              if (error) return self->Fail("reading the response", error);
-                              self->ReadBody();
-                            });
+    ReadFinalHeader(
+        stream_, buffer_, *parser_, [this]() -> Parser& { return MakeParser(); },
+        [self = shared_from_this()](const beast::error_code& error) {
+          if (error) return self->Fail("reading the response", error);
+          self->ReadBody();
+        });
   }
 
   void ReadBody() {
     body_.resize(max_body_bytes_);
-    parser_.get().body().data = body_.data();
-    parser_.get().body().size = body_.size();
-    const bool until_the_end = parser_.need_eof();
-    http::async_read(stream_, buffer_, parser_,
+    parser_->get().body().data = body_.data();
+    parser_->get().body().size = body_.size();
+    const bool until_the_end = parser_->need_eof();
+    http::async_read(stream_, buffer_, *parser_,
                      [self = shared_from_this(), until_the_end](const beast::error_code& error, std::size_t) {
                        // There is more than has room here.
                        const bool large = error == http::error::need_buffer;
                        const bool ended = until_the_end && IsClosedWithoutFarewell(error);
                        if (error && !large && !ended) return self->Fail("reading the response", error);
-                       self->body_.resize(self->body_.size() - self->parser_.get().body().size);
+                       self->body_.resize(self->body_.size() - self->parser_->get().body().size);
                        self->Finish();
                      });
   }
 
   void Finish() {
     HttpResponse response = {.fact = Begun(), .used_proxy_protocol = request_.proxy_protocol, .body = std::move(body_)};
-    const uint32_t status = parser_.get().result_int();
+    const uint32_t status = parser_->get().result_int();
     if (status == 0) return Fail("reading the response", http::error::bad_status);
     response.fact.set_status(status);
-    for (const auto& header : parser_.get()) {
+    for (const auto& header : parser_->get()) {
       if (header.name() == http::field::location) response.location = std::string(header.value());
       if (header.name() == http::field::set_cookie) response.set_cookies.emplace_back(header.value());
     }
@@ -251,7 +262,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
                                 ? absl::StrCat("no complete response within ", absl::FormatDuration(request_.timeout))
                                 : absl::StrCat(doing, ": ", error.message(),
                                                asked_for_certificate_ && certificate_file_.empty() ? kShowOne : ""));
-    const bool may_want_tls = !address_.empty() && !response.timed_out && !parser_.is_header_done();
+    const bool may_want_tls = !address_.empty() && !response.timed_out && !parser_->is_header_done();
     done_(std::move(response), may_want_tls);
   }
 
@@ -293,7 +304,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
   bool speaks_tls_ = false;
   absl::Time certificate_ends_at_ = absl::InfinitePast();
   http::request<http::string_body> message_;
-  http::response_parser<http::buffer_body> parser_;
+  std::optional<Parser> parser_;
   std::string body_;
   beast::flat_buffer buffer_{kReadBufferBytes};
 };

@@ -84,7 +84,7 @@ class RedirectChain : public std::enable_shared_from_this<RedirectChain> {
     hop.request.timeout = std::max(deadline_ - SystemClock().MonotonicNow(), absl::Milliseconds(1));
     hop.request.tls |= session_->tls;
     hop.request.proxy_protocol |= session_->proxy_protocol;
-    AddCookies(session_->cookies.Header(absl::Now()), &hop.message);
+    AddCookies(session_->cookies.Header(job_.message.target, absl::Now()), &hop.message);
     ExchangeOverHttp(io_, tls_, hop,
                      {.max_body_bytes = kMaxSmokeBodyBytes, .detect_protocol = !session_->knows_protocol},
                      [self = shared_from_this()](const HttpResponse& response) { self->OnResponse(response); });
@@ -97,17 +97,19 @@ class RedirectChain : public std::enable_shared_from_this<RedirectChain> {
     session_->knows_protocol = true;
     session_->tls = response.fact.tls();
     session_->proxy_protocol = response.used_proxy_protocol;
-    for (const std::string& cookie : response.set_cookies) session_->cookies.Store(cookie, absl::Now());
+    for (const std::string& cookie : response.set_cookies) {
+      session_->cookies.Store(cookie, job_.message.target, absl::Now());
+    }
 
     const bool expects_redirect = job_.request.expected_status / 100 == 3;
-    if (!IsRedirectStatus(status) || response.location.empty() || expects_redirect) return Finish(response, "");
+    if (!IsRedirectStatus(status) || response.location.empty() || expects_redirect) return Finish(response);
     std::optional<std::string> target =
         LocalRedirectTarget({.host = job_.request.host.empty() ? response.fact.address() : job_.request.host,
                              .port = job_.request.port,
                              .is_https = response.fact.tls() || ClaimsHttps(job_.message),
                              .target = job_.message.target},
                             response.location);
-    if (!target.has_value()) return Finish(response, " (a redirect to another host or to HTTPS is not followed)");
+    if (!target.has_value()) return FinishAtForeignRedirect(response);
     if (++redirects_ > kMaxRedirects) {
       return Report(response.fact, absl::StrCat(name_, " was redirected more than ", kMaxRedirects, " times"));
     }
@@ -122,10 +124,18 @@ class RedirectChain : public std::enable_shared_from_this<RedirectChain> {
     return absl::StrCat(" (after a redirect to ", OneLine(target.substr(0, target.find_first_of(";?"))), ")");
   }
 
-  void Finish(const HttpResponse& response, absl::string_view note) {
+  // The page behind such a redirect was not seen, so the request has proven nothing.
+  void FinishAtForeignRedirect(const HttpResponse& response) {
+    Report(response.fact, absl::StrCat(name_, " returned ", response.fact.status(), RedirectNote(),
+                                       ", and a redirect to another host or to HTTPS is not followed; add the header "
+                                       "'X-Forwarded-Proto: https', set health.host, or set the request's status to ",
+                                       response.fact.status()));
+  }
+
+  void Finish(const HttpResponse& response) {
     const std::string mismatch =
         expected_.Mismatch(response.fact.status(), response.body, job_.request.credentials_key);
-    Report(response.fact, mismatch.empty() ? "" : absl::StrCat(mismatch, note.empty() ? RedirectNote() : note));
+    Report(response.fact, mismatch.empty() ? "" : absl::StrCat(mismatch, RedirectNote()));
   }
 
   void FinishWithoutResponse(const HttpResponse& response) {

@@ -3,6 +3,7 @@
 #include <csignal>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -27,6 +28,11 @@ constexpr absl::Duration kJournalDelay = absl::Milliseconds(250);
 // The trace of a StackOverflowError alone has 1,024 lines.
 constexpr int kJournalLinesRead = 2000;
 constexpr absl::Duration kHealthLogInterval = absl::Seconds(5);
+// Most applications have started by then, and reading the journal would only slow them down.
+constexpr absl::Duration kLongStart = absl::Seconds(10);
+// No rollout waits longer for a start.
+constexpr absl::Duration kLongestStart = absl::Hours(4);
+constexpr int kStartingLinesRead = 50;
 constexpr std::size_t kMostUnits = 64;
 
 // A unit with Restart= may never be seen in the state "failed".
@@ -53,13 +59,13 @@ v1::UnitFailure DeathOf(const v1::UnitFact& fact) {
 }
 
 // Selects the run by its id, because the unit may have been started again by now.
-std::vector<std::string> JournalCommand(const v1::UnitFailure& failure) {
+std::vector<std::string> JournalCommand(const v1::UnitFailure& failure, int lines = kJournalLinesRead) {
   std::vector<std::string> argv = {"journalctl", "-u", failure.unit()};
   if (const std::string& id = failure.invocation_id(); !id.empty()) {
     // The first field marks what the unit printed, and the second what systemd said about it.
     argv = {"journalctl", absl::StrCat("_SYSTEMD_INVOCATION_ID=", id), "+", absl::StrCat("INVOCATION_ID=", id)};
   }
-  argv.insert(argv.end(), {"-n", absl::StrCat(kJournalLinesRead), "-o", "cat", "--no-pager"});
+  argv.insert(argv.end(), {"-n", absl::StrCat(lines), "-o", "cat", "--no-pager"});
   return argv;
 }
 
@@ -69,6 +75,7 @@ bool SameFact(v1::UnitFact a, v1::UnitFact b) {
     fact->clear_observed_at();
     fact->clear_journal_tail();
     fact->clear_last_failure();
+    fact->clear_starting_log();
   }
   return a.SerializeAsString() == b.SerializeAsString();
 }
@@ -254,6 +261,10 @@ void UnitObserver::Publish(v1::UnitFact fact, bool even_if_same) {
   if (known != units_.end() && known->second.has_last_failure()) {
     *fact.mutable_last_failure() = known->second.last_failure();
   }
+  fact.clear_starting_log();
+  if (known != units_.end() && known->second.invocation_id() == fact.invocation_id()) {
+    *fact.mutable_starting_log() = known->second.starting_log();
+  }
   // A failed unit that is started again can have its new id and result before it leaves the state "failed".
   const bool is_same_death = known != units_.end() && HasDied(known->second) &&
                              (known->second.invocation_id() == fact.invocation_id() || fact.result() == "success");
@@ -279,6 +290,30 @@ void UnitObserver::NoteFailingHealthCheck(const std::string& unit, uint32_t stat
   v1::UnitFailure failure = FailureOfRun(*fact);
   failure.set_health_status(status);
   ReadJournalSoon(failure);
+}
+
+void UnitObserver::NoteMissingAnswer(const std::string& unit) {
+  const v1::UnitFact* const fact = Find(unit);
+  if (fact == nullptr || (fact->active_state() != "active" && fact->active_state() != "activating")) return;
+  const absl::Duration age = absl::Now() - FromProto(fact->started_at());
+  absl::Time& read_at = starting_log_read_at_[unit];
+  if (age < kLongStart || age > kLongestStart || absl::AbsDuration(absl::Now() - read_at) < kHealthLogInterval) return;
+  read_at = absl::Now();
+  const v1::UnitFailure run = FailureOfRun(*fact);
+  processes_.Run(
+      {.argv = JournalCommand(run, kStartingLinesRead), .timeout = absl::Seconds(5), .output_limit_bytes = 4 << 20},
+      [this, run](const CommandResult& result) { TakeStartingLog(run, result); });
+}
+
+void UnitObserver::TakeStartingLog(const v1::UnitFailure& run, const CommandResult& result) {
+  const auto known = units_.find(run.unit());
+  if (known == units_.end() || known->second.invocation_id() != run.invocation_id() || !result.Worked()) return;
+  const std::vector<std::string> lines = ExplainingLogLines(result.out, run.unit());
+  if (absl::c_equal(lines, known->second.starting_log())) return;
+  known->second.mutable_starting_log()->Assign(lines.begin(), lines.end());
+  v1::HostChange change;
+  *change.add_units() = known->second;
+  on_change_(std::move(change));
 }
 
 void UnitObserver::ReadJournalSoon(const v1::UnitFailure& failure) {

@@ -45,6 +45,9 @@ class UnitObserver {
   // Reports that the running `unit` fails its health check with this HTTP status. Its log is then read, at most every
   // few seconds, and passed on as its `last_failure`.
   void NoteFailingHealthCheck(const std::string& unit, uint32_t status);
+  // Reports that the health check of `unit` got no response. If the unit has been starting for a while, its latest log
+  // lines are then read, at most every few seconds, and passed on as its `starting_log`.
+  void NoteMissingAnswer(const std::string& unit);
 
   const std::map<std::string, v1::UnitFact>& units() const { return units_; }
   // nullptr when it is not observed.
@@ -80,6 +83,7 @@ class UnitObserver {
   void Publish(v1::UnitFact fact, bool even_if_same);
   void ReadJournalSoon(const v1::UnitFailure& failure);
   void TakeJournal(v1::UnitFailure failure, const CommandResult& result);
+  void TakeStartingLog(const v1::UnitFailure& run, const CommandResult& result);
 
   Loop& loop_;
   ProcessRunner& processes_;
@@ -97,6 +101,7 @@ class UnitObserver {
   std::map<std::string, std::unique_ptr<Timer>> refresh_waits_;
   std::map<std::string, std::unique_ptr<Timer>> journal_waits_;
   std::map<std::string, absl::Time> health_log_read_at_;
+  std::map<std::string, absl::Time> starting_log_read_at_;
   std::unique_ptr<Timer> reconcile_;
   std::unique_ptr<Timer> relist_;
 };

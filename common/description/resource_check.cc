@@ -163,7 +163,9 @@ void CheckResource(const Spot& at, const v1::ResourceDescription& resource, int 
   }
   if (resource.has_smoke_test()) CheckSmokeTest(at["smoke_test"], resource);
   for (const std::string& status : resource.report_only()) {
-    if (status != "4xx") at["report_only"].Fail("must be [4xx]; no other class of responses can be exempted");
+    if (status != "3xx" && status != "4xx") {
+      at["report_only"].Fail("may list only 3xx and 4xx; no other class of responses can be exempted");
+    }
   }
   CheckInstances(at, resource, static_cast<uint32_t>(nodes));
   if (const uint32_t most = resource.migration_threshold()) CheckRange(at["migration_threshold"], most, 1, kInfinity);

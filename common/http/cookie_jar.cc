@@ -1,6 +1,7 @@
 #include "common/http/cookie_jar.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -50,34 +51,60 @@ absl::Time ExpiryOf(const std::vector<absl::string_view>& parts, absl::Time now)
   return expires_at;
 }
 
+absl::string_view PathOfTarget(absl::string_view target) { return target.substr(0, target.find_first_of(";?#")); }
+
+// Returns the cookie's Path attribute, or else the folder of the page that has set it (RFC 6265, 5.1.4).
+std::string PathOfCookie(const std::vector<absl::string_view>& parts, absl::string_view target) {
+  absl::string_view path;
+  for (std::size_t i = 1; i < parts.size(); ++i) {
+    const auto [name, value] = NameAndValue(parts[i]);
+    if (absl::EqualsIgnoreCase(name, "Path")) path = value;
+  }
+  if (absl::StartsWith(path, "/")) return std::string(path);
+  const absl::string_view page = PathOfTarget(target);
+  const std::size_t slash = page.rfind('/');
+  return slash == 0 || slash == absl::string_view::npos ? "/" : std::string(page.substr(0, slash));
+}
+
+bool IsWithinCookiePath(absl::string_view page, absl::string_view path) {
+  if (!absl::StartsWith(page, path)) return path == "/";
+  return page.size() == path.size() || path.back() == '/' || page[path.size()] == '/';
+}
+
 }  // namespace
 
-void CookieJar::Store(absl::string_view set_cookie, absl::Time now) {
+void CookieJar::Store(absl::string_view set_cookie, absl::string_view target, absl::Time now) {
   const std::vector<absl::string_view> parts = absl::StrSplit(set_cookie, ';');
   if (!absl::StrContains(parts[0], '=')) return;
   const auto [name, value] = NameAndValue(parts[0]);
   if (name.size() + value.size() > kLongestCookie || !IsCookieName(name) || !IsCookieValue(value)) return;
+  const std::pair key(std::string(name), PathOfCookie(parts, target));
   const absl::Time expires_at = ExpiryOf(parts, now);
   if (expires_at <= now) {
-    cookies_.erase(std::string(name));
+    cookies_.erase(key);
     return;
   }
-  if (cookies_.size() >= kMostCookies && cookies_.count(std::string(name)) == 0) return;
-  cookies_[std::string(name)] = Cookie{std::string(value), expires_at};
+  if (cookies_.size() >= kMostCookies && !cookies_.contains(key)) return;
+  cookies_[key] = Cookie{std::string(value), expires_at};
 }
 
-std::string CookieJar::Header(absl::Time now) {
+std::string CookieJar::Header(absl::string_view target, absl::Time now) {
   std::erase_if(cookies_, [now](const auto& entry) { return entry.second.expires_at <= now; });
-  std::string header;
-  for (const auto& [name, cookie] : cookies_) {
-    absl::StrAppend(&header, header.empty() ? "" : "; ", name, "=", cookie.value);
+  // Browsers send the cookies with longer paths first, and servers use the first of a name.
+  std::multimap<std::size_t, std::string, std::greater<>> by_path_length;
+  for (const auto& [key, cookie] : cookies_) {
+    const auto& [name, path] = key;
+    if (!IsWithinCookiePath(PathOfTarget(target), path)) continue;
+    by_path_length.emplace(path.size(), absl::StrCat(name, "=", cookie.value));
   }
+  std::string header;
+  for (const auto& [length, pair] : by_path_length) absl::StrAppend(&header, header.empty() ? "" : "; ", pair);
   return header;
 }
 
 absl::string_view CookieJar::SessionValue() const {
-  for (const auto& [name, cookie] : cookies_) {
-    if (absl::StrContains(absl::AsciiStrToLower(name), "session")) return cookie.value;
+  for (const auto& [key, cookie] : cookies_) {
+    if (absl::StrContains(absl::AsciiStrToLower(key.first), "session")) return cookie.value;
   }
   return {};
 }

@@ -88,6 +88,10 @@ absl::string_view StepName(v1::NodeStep step) {
       return "drain not verified";
     case v1::NODE_STEP_REPAIRS_DONE:
       return "no node is broken any more";
+    case v1::NODE_STEP_FIRST_ANSWER:
+      return "answers, but is not healthy yet";
+    case v1::NODE_STEP_TEST_DISCARDED:
+      return "smoke test failed during a problem of the entire site";
     case v1::NODE_STEP_TASK_OVER:
       return "task finished";
     case v1::NODE_STEP_TASK_RUNS:

@@ -47,6 +47,7 @@ void AddCountCells(const v1::RealTrafficCounts& counts, std::vector<Cell>* row) 
 Cell ComparisonCell(const Comparison& node) {
   if (node.verdict() == Comparison::VERDICT_WORSE) return {"WORSE", Tone::kBad};
   if (node.verdict() == Comparison::VERDICT_NO_WORSE) return {"no worse", Tone::kGood};
+  if (node.verdict() == Comparison::VERDICT_SITE_PROBLEM) return {"site problem", Tone::kUnknown};
   return {"not evaluated", Tone::kUnknown};
 }
 
@@ -110,7 +111,8 @@ Table RealTrafficTable(const v1::OperationReport& report) {
                {"MEAN", Align::kRight},
                {"VERDICT"}});
   const bool is_informative = absl::c_any_of(report.real_traffic(), [](const Comparison& node) {
-    return node.verdict() != Comparison::VERDICT_NOT_JUDGED ||
+    if (node.after().requests() == 0) return false;
+    return node.verdict() != Comparison::VERDICT_NOT_JUDGED || node.after().requests() >= kFewestTellingRequests ||
            node.after().status_4xx() + node.after().status_5xx() > 0;
   });
   if (!is_informative) return table;

@@ -65,6 +65,7 @@ std::vector<Cell> RealTrafficRow(const std::string& node, const char* release, c
           {absl::StrCat(counts.requests())},
           ShareCell(counts.status_5xx(), counts.requests()),
           counts.has_status_4xx() ? ShareCell(counts.status_4xx(), counts.requests()) : unknown,
+          counts.has_status_3xx() ? ShareCell(counts.status_3xx(), counts.requests()) : unknown,
           counts.has_mean_response_ms() ? Cell{absl::StrCat(counts.mean_response_ms(), "ms")} : unknown,
           std::move(verdict)};
 }
@@ -73,6 +74,7 @@ Cell RealTrafficVerdictCell(const v1::RealTrafficReport& traffic) {
   Cell cell = {"not evaluated", Tone::kUnknown};
   if (traffic.verdict() == v1::RealTrafficReport::VERDICT_NO_WORSE) cell = {"no worse", Tone::kGood};
   if (traffic.verdict() == v1::RealTrafficReport::VERDICT_WORSE) cell = {"WORSE", Tone::kBad};
+  if (traffic.verdict() == v1::RealTrafficReport::VERDICT_SITE_PROBLEM) cell = {"site problem", Tone::kUnknown};
   if (!traffic.reason().empty()) absl::StrAppend(&cell.text, ": ", traffic.reason());
   return cell;
 }
@@ -146,6 +148,7 @@ Table OldAndNewTrafficTable(const v1::OperationReport& report) {
                {"REQUESTS", Align::kRight},
                {"5XX", Align::kRight},
                {"4XX", Align::kRight},
+               {"3XX", Align::kRight},
                {"MEAN TIME", Align::kRight},
                {"VERDICT"}});
   for (const v1::RealTrafficReport& traffic : report.real_traffic()) {

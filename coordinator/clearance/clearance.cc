@@ -1,6 +1,7 @@
 #include "coordinator/clearance/clearance.h"
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
@@ -48,11 +49,19 @@ Clearance MayHaveClients(const NodeEvidence& evidence) {
           .test_at = last == nullptr ? absl::InfinitePast() : last->ended_at + kSmokeRetryDelay};
 }
 
+bool IsSameVersion(absl::string_view one, absl::string_view other) {
+  const auto number = [](absl::string_view version) {
+    const bool is_tag = version.size() > 1 && absl::ascii_tolower(version[0]) == 'v' && absl::ascii_isdigit(version[1]);
+    return is_tag ? version.substr(1) : version;
+  };
+  return number(one) == number(other);
+}
+
 v1::Answer ShowsVersion(const HostView& host, const v1::ResourceDescription& resource, const std::string& version) {
   if (version.empty() || resource.health().version().empty()) return v1::ANSWER_YES;
   const v1::HttpFact* const http = HttpOf(host, resource);
   if (http == nullptr || http->version().empty()) return v1::ANSWER_UNSPECIFIED;
-  return http->version() == version ? v1::ANSWER_YES : v1::ANSWER_NO;
+  return IsSameVersion(http->version(), version) ? v1::ANSWER_YES : v1::ANSWER_NO;
 }
 
 bool AreAttemptsOver(const std::vector<SmokeAttempt>& attempts) {

@@ -26,6 +26,9 @@ namespace jettyfleet {
 namespace {
 
 constexpr absl::Duration kQueryTimeout = absl::Seconds(5);
+// This holds some 30,000 alerts.
+constexpr uint64_t kLargestAnswerBytes = 8 << 20;
+constexpr std::size_t kLongestWarning = 200;
 constexpr char kNodePlaceholder[] = "${node}";
 // An empty string would not do, because node="" matches every series that lacks the label.
 constexpr char kNoNode[] = "jettyfleet-no-node";
@@ -70,6 +73,12 @@ absl::StatusOr<std::vector<AlertSeries>> ParseSeries(const std::string& answer) 
       Field(data, "resultType").string_value() != "vector") {
     return absl::InvalidArgumentError("it did not return a list of series; correct the query in the description");
   }
+  for (const google::protobuf::Value& warning : Field(json, "warnings").list_value().values()) {
+    // Newer versions add such remarks about the query to complete answers.
+    if (absl::StartsWith(warning.string_value(), "PromQL ")) continue;
+    return absl::UnavailableError(absl::StrCat("its answer is incomplete (",
+                                               absl::CEscape(warning.string_value().substr(0, kLongestWarning)), ")"));
+  }
   std::vector<AlertSeries> series;
   for (const google::protobuf::Value& result : Field(data, "result").list_value().values()) {
     series.push_back(SeriesOf(Field(result, "metric")));
@@ -83,8 +92,10 @@ absl::StatusOr<std::vector<AlertSeries>> QueryPrometheus(const std::string& prom
   *request.mutable_timeout() = ToProto(kQueryTimeout);
   absl::StatusOr<TrafficSettings> settings = CheckTraffic(request);
   if (!settings.ok()) return settings.status();
+  settings->largest_body_bytes = kLargestAnswerBytes;
   boost::asio::io_context io;
   const Answer answer = WaitingClient(io, *std::move(settings)).Get("", std::chrono::steady_clock::time_point::max());
+  if (answer.failure == RequestFailure::kTooLarge) return absl::ResourceExhaustedError(kTooManySeries);
   if (answer.failure.has_value()) return absl::UnavailableError(DescribeFailedQuery(answer));
   return ParseSeries(answer.body);
 }

@@ -16,8 +16,11 @@ struct AlertSeries {
   std::string identity;
 };
 
-// Runs `query` on the Prometheus at the address `prometheus`. An error says in one line why there is no answer. It
-// blocks for some seconds at most, and may be called on any thread.
+inline constexpr char kTooManySeries[] = "the query returns too many series; make it more specific";
+
+// Runs `query` on the Prometheus at the address `prometheus`. An error says in one line why there is no complete
+// answer, and is RESOURCE_EXHAUSTED if the answer was too large. It blocks for some seconds at most, and may be called
+// on any thread.
 absl::StatusOr<std::vector<AlertSeries>> QueryPrometheus(const std::string& prometheus, const std::string& query);
 
 // Reads an answer of Prometheus's /api/v1/query.

@@ -43,6 +43,11 @@ void HttpTrafficProbe::Reconnect(bool as_new_visitor) {
   if (run_ != nullptr) run_->Reconnect(as_new_visitor);
 }
 
+void HttpTrafficProbe::LimitRate(uint32_t requests_per_second) {
+  const MutexLock lock(mutex_);
+  if (run_ != nullptr) run_->LimitRate(requests_per_second);
+}
+
 void HttpTrafficProbe::Stop() {
   const MutexLock lock(mutex_);
   if (run_ == nullptr || stopped_) return;
@@ -85,7 +90,8 @@ TrafficRun::TrafficRun(TrafficSettings settings, const std::string& window)
       timer_(io_),
       address_(io_, settings_.url),
       tally_(settings_.virtual_users),
-      seconds_(absl::Now(), MonotonicNow()) {
+      seconds_(absl::Now(), MonotonicNow()),
+      pace_(settings_.requests_per_second, MonotonicNow()) {
   for (std::size_t i = 0; i < settings_.virtual_users; ++i) {
     users_.push_back(std::make_unique<User>(io_, address_, settings_));
     idle_.push_back(i);
@@ -108,7 +114,11 @@ void TrafficRun::Begin(absl::Duration latest) {
       timer_.async_wait([this, latest](boost::system::error_code) { Begin(latest); });
       return;
     }
-    schedule_.emplace(MonotonicNow(), settings_.requests_per_second);
+    {
+      const MutexLock lock(mutex_);
+      sending_since_ = MonotonicNow();
+      schedule_.emplace(*sending_since_, pace_.Rate());
+    }
     if (stopping_) return FinishIfDone();
     SendDue();
   });
@@ -134,6 +144,7 @@ TrafficView TrafficRun::Snapshot() {
   TrafficView view = tally_.Snapshot(NoteTime());
   view.running = running_;
   view.users = user_counts_;
+  if (sending_since_.has_value()) view.sending_for = MonotonicNow() - *sending_since_;
   return view;
 }
 
@@ -158,6 +169,11 @@ void TrafficRun::Reconnect(bool as_new_visitor) {
   });
 }
 
+void TrafficRun::LimitRate(uint32_t requests_per_second) {
+  const MutexLock lock(mutex_);
+  pace_.SetLimit(requests_per_second);
+}
+
 void TrafficRun::StopSending() {
   net::post(io_, [this] {
     stopping_ = true;
@@ -174,6 +190,7 @@ void TrafficRun::StopSending() {
 void TrafficRun::WaitForDue() {
   {
     const MutexLock lock(mutex_);
+    schedule_->SetRate(pace_.Rate());
     awake_at_ = schedule_->NextDue();
   }
   timer_.expires_at(ToSteady(schedule_->NextDue()));
@@ -212,7 +229,8 @@ void TrafficRun::Send(std::size_t user, absl::Duration due, const std::string& w
   if (std::exchange(sender.is_to_go, false)) sender.state = VirtualUser();
   if (std::exchange(sender.is_to_reconnect, false)) sender.connection.Close();
   const auto deadline = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(settings_.timeout);
-  sender.connection.Send(sender.state.step, sender.state.cookies.Header(absl::Now()), deadline,
+  const std::string cookies = sender.state.cookies.Header(settings_.TargetOf(sender.state.step), absl::Now());
+  sender.connection.Send(sender.state.step, cookies, deadline,
                          [this, user, due, window, left = settings_.redirects_left](Answer answer) {
                            OnAnswer(user, due, window, left == settings_.redirects_left, std::move(answer));
                          });
@@ -235,7 +253,16 @@ void TrafficRun::OnAnswer(std::size_t user, absl::Duration due, const std::strin
   {
     const MutexLock lock(mutex_);
     user_counts_.resize(users_.size());
-    user_counts_[user] = {sender.cookies.Header(absl::Now()), user_counts_[user].requests + 1};
+    ProbeUser& counts = user_counts_[user];
+    counts.cookies = sender.cookies.Header(answer.target, absl::Now());
+    ++counts.requests;
+    if (!says_nothing && !answer.failure.has_value()) {
+      ++counts.answers;
+      counts.response_time += now - due;
+      pace_.AddAnswer(now - due, now);
+    } else if (!says_nothing && !is_logged_out) {
+      ++counts.failures;
+    }
   }
   if (says_nothing) {
     sender.step = 0;

@@ -16,6 +16,7 @@
 #include "common/mutex.h"
 #include "coordinator/probe/answer_origin.h"
 #include "coordinator/probe/http_url.h"
+#include "coordinator/probe/request_pace.h"
 #include "coordinator/probe/request_sequence.h"
 #include "coordinator/probe/traffic_probe.h"
 #include "coordinator/probe/traffic_settings.h"
@@ -47,6 +48,7 @@ class HttpTrafficProbe final : public TrafficProbe {
   void EnterWindow(const std::string& window) override;
   void ReplaceUsers() override;
   void Reconnect(bool as_new_visitor) override;
+  void LimitRate(uint32_t requests_per_second) override;
   void Stop() override;
   TrafficView Snapshot() const override;
   std::vector<v1::TrafficSecond> Seconds() const override;
@@ -59,7 +61,7 @@ class HttpTrafficProbe final : public TrafficProbe {
   std::thread thread_ ABSL_GUARDED_BY(mutex_);
 };
 
-// When requests are due: at a fixed rate, whatever became of the ones before. A plain value. Times are of one monotonic
+// When requests are due: at an even rate, whatever became of the ones before. A plain value. Times are of one monotonic
 // clock. Every due time is computed from the start, so that late wake-ups and rounding never add up.
 class RequestSchedule {
  public:
@@ -78,6 +80,14 @@ class RequestSchedule {
     if (*due > now) return false;
     ++next_;
     return true;
+  }
+
+  // The new rate applies after the request that is due next.
+  void SetRate(uint32_t requests_per_second) {
+    if (requests_per_second == requests_per_second_) return;
+    start_ = NextDue();
+    next_ = 0;
+    requests_per_second_ = requests_per_second;
   }
 
  private:
@@ -101,6 +111,7 @@ class TrafficRun {
   void EnterWindow(const std::string& window);
   void ReplaceUsers();
   void Reconnect(bool as_new_visitor);
+  void LimitRate(uint32_t requests_per_second);
   void StopSending();
   // Requests in flight are forgotten.
   void Abandon() { io_.stop(); }
@@ -150,6 +161,8 @@ class TrafficRun {
   TrafficTally tally_ ABSL_GUARDED_BY(mutex_);
   SecondsTally seconds_ ABSL_GUARDED_BY(mutex_);
   std::vector<ProbeUser> user_counts_ ABSL_GUARDED_BY(mutex_);
+  RequestPace pace_ ABSL_GUARDED_BY(mutex_);
+  std::optional<absl::Duration> sending_since_ ABSL_GUARDED_BY(mutex_);
   bool running_ ABSL_GUARDED_BY(mutex_) = true;
   std::optional<absl::Duration> awake_at_ ABSL_GUARDED_BY(mutex_);  // when the io thread is to run next, while it sends
   absl::Duration stood_still_until_ ABSL_GUARDED_BY(mutex_);

@@ -61,8 +61,9 @@ NewClientResult SendAsNewClient(const Answerers& answerers, SteadyClock::time_po
   NewClientResult result;
   CookieJar jar;
   while (result.requests < client->settings.requests.size() && !result.last.failure.has_value()) {
-    result.last = client->Send(result.requests++, jar.Header(absl::Now()), end);
-    for (const std::string& cookie : result.last.set_cookies) jar.Store(cookie, absl::Now());
+    const std::size_t step = result.requests++;
+    result.last = client->Send(step, jar.Header(client->settings.TargetOf(step), absl::Now()), end);
+    for (const std::string& cookie : result.last.set_cookies) jar.Store(cookie, result.last.target, absl::Now());
     if (!result.node.empty()) continue;
     result.node = AnsweringNode(client->settings, answerers, result.last.body, std::string(jar.SessionValue()),
                                 result.last.set_cookies);
@@ -101,7 +102,8 @@ WalkAnswer WalkSession(const WalkOrder& order, const std::atomic<bool>& stop) {
   while (!stop && walked.requests < most && SteadyClock::now() < end) {
     WaitingClient& place = *places[walked.requests % places.size()];
     ++walked.requests;
-    const Answer answer = place.Send(user.step, user.cookies.Header(absl::Now()), end);
+    const std::string cookies = user.cookies.Header(place.settings.TargetOf(user.step), absl::Now());
+    const Answer answer = place.Send(user.step, cookies, end);
     if (sequence.Receive(answer, absl::Now(), &user)) {
       ++walked.lost;
       continue;

@@ -8,9 +8,9 @@
 namespace jettyfleet {
 
 bool RequestSequence::Receive(const Answer& answer, absl::Time now, VirtualUser* user) const {
-  const bool had_cookies = !user->cookies.Header(now).empty();
+  const bool had_cookies = !user->cookies.Header(answer.target, now).empty();
   const std::string session(user->cookies.SessionValue());
-  for (const std::string& cookie : answer.set_cookies) user->cookies.Store(cookie, now);
+  for (const std::string& cookie : answer.set_cookies) user->cookies.Store(cookie, answer.target, now);
 
   const Step& step = steps_[user->step];
   const bool is_refused = answer.failure.has_value() && (answer.status == 401 || answer.status == 403);

@@ -2,6 +2,7 @@
 #ifndef JETTYFLEET_COORDINATOR_PROBE_TRAFFIC_PROBE_H_
 #define JETTYFLEET_COORDINATOR_PROBE_TRAFFIC_PROBE_H_
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -17,8 +18,8 @@ class TrafficProbe {
  public:
   virtual ~TrafficProbe() = default;
 
-  // Starts sending at the described rate. InvalidArgument: the description's URL or patterns cannot be used.
-  // Calling it while it runs changes nothing.
+  // Starts sending, at up to the described rate (request_pace.h). InvalidArgument: the description's URL or patterns
+  // cannot be used. Calling it while it runs changes nothing.
   virtual absl::Status Start(const v1::TrafficDescription& description) = 0;
 
   // Requests that begin from now on are counted in `window` (and always in ""); "" ends the current window.
@@ -32,6 +33,9 @@ class TrafficProbe {
   // Has the users open new connections, so that a load balancer that passes connections on chooses their nodes again.
   // With `as_new_visitor` one of them also loses its cookies. Calls within a second of the last one have no effect.
   virtual void Reconnect(bool as_new_visitor) = 0;
+
+  // Sends at most `requests_per_second` until the next call. The value 0 ends the limit.
+  virtual void LimitRate(uint32_t requests_per_second) = 0;
 
   // Stops sending; requests in flight are waited for until their timeout and counted.
   virtual void Stop() = 0;

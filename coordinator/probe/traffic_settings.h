@@ -26,6 +26,7 @@ inline constexpr uint32_t kMostVirtualUsers = 1000;
 // A second: up to this rate each request has a connection of its own. Each keeps a port of this host for a minute after
 // its end, and there are 28,000.
 inline constexpr uint32_t kMostNewConnections = 200;
+inline constexpr uint64_t kLargestBodyBytes = 64 << 10;
 inline constexpr std::size_t kLongestPattern = 256;
 inline constexpr std::size_t kLongestNodeName = 255;
 
@@ -40,6 +41,7 @@ struct TrafficSettings {
   uint32_t requests_per_second = 50;
   uint32_t virtual_users = 20;
   absl::Duration timeout = absl::Seconds(2);
+  uint64_t largest_body_bytes = kLargestBodyBytes;
   // RE2 and not std::regex: time linear in the body, and no recursion that a page could drive off the stack. Null:
   // none.
   std::unique_ptr<RE2> counter_pattern;
@@ -48,6 +50,11 @@ struct TrafficSettings {
   std::string authorities;      // a file; empty: the system's
   // For an https URL.
   std::unique_ptr<boost::asio::ssl::context> tls;
+
+  // Returns the path and query of the request with the index `step`.
+  const std::string& TargetOf(std::size_t step) const {
+    return has_described_requests ? requests[step].prepared.target : url.target;
+  }
 };
 
 // Makes what judges certificates by the authorities in `file`, or by the system's where it is empty. InvalidArgument: it

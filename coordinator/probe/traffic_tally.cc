@@ -29,6 +29,7 @@ void LatencyHistogram::Add(absl::Duration latency) {
   const auto value = static_cast<uint32_t>(us);
   ++buckets_[BucketOf(value)];
   ++count_;
+  total_us_ += value;
   max_us_ = std::max(max_us_, value);
 }
 
@@ -205,6 +206,7 @@ v1::TrafficSummary WindowCounts::Summary(absl::Duration now) const {
     fact.set_answers(latency.count());
     fact.set_p50_us(latency.QuantileUs(0.5));
     fact.set_p99_us(latency.QuantileUs(0.99));
+    fact.set_total_us(latency.total_us());
   }
   const auto kept = std::count_if(sessions_.begin(), sessions_.end(),
                                   [](const SessionMarks& marks) { return marks.lived && !marks.broken; });

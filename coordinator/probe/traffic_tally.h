@@ -83,6 +83,7 @@ class LatencyHistogram {
 
   uint64_t count() const { return count_; }
   uint32_t max_us() const { return max_us_; }
+  uint64_t total_us() const { return total_us_; }
 
   // The smallest value that at least this share (0 to 1) of all do not exceed, rounded up to its bucket's end but never
   // above max_us. 0 when empty.
@@ -100,6 +101,7 @@ class LatencyHistogram {
   std::array<uint64_t, kBuckets> buckets_{};
   uint64_t count_ = 0;
   uint32_t max_us_ = 0;
+  uint64_t total_us_ = 0;
 };
 
 // Owned by TrafficTally, under its owner's mutex. Times are of one monotonic clock. What the summary's fields mean:

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "common/http/final_header.h"
 
 namespace jettyfleet {
 
@@ -59,7 +60,7 @@ void UserConnection::Send(std::size_t step, const std::string& cookies, std::chr
   const PreparedRequest& prepared = settings_.requests[step].prepared;
   request_ = {};
   request_.method_string(prepared.method);
-  request_.target(settings_.has_described_requests ? prepared.target : url_.target);
+  request_.target(settings_.TargetOf(step));
   request_.set(http::field::host, url_.host_header);
   request_.set(http::field::user_agent, "jettyfleet-probe");
   for (const auto& [name, value] : prepared.headers) request_.set(name, value);
@@ -122,12 +123,16 @@ void UserConnection::Handshake() {
   });
 }
 
-void UserConnection::Write() {
+void UserConnection::MakeParser() {
   parser_.emplace();
   parser_->header_limit(kLargestHeaderBytes);
   // A response to HEAD announces the length of a body that it does not have.
   parser_->skip(request_.method() == http::verb::head);
-  parser_->body_limit(parser_->skip() ? std::numeric_limits<uint64_t>::max() : kLargestBodyBytes);
+  parser_->body_limit(parser_->skip() ? std::numeric_limits<uint64_t>::max() : settings_.largest_body_bytes);
+}
+
+void UserConnection::Write() {
+  MakeParser();
   stream_->connection().expires_at(deadline_);
   http::async_write(*stream_, request_, [this](error_code error, std::size_t) {
     if (error) return OnError(error, /*connecting=*/false);
@@ -136,10 +141,17 @@ void UserConnection::Write() {
 }
 
 void UserConnection::ReadHeader() {
-  http::async_read_header(*stream_, buffer_, *parser_, [this](error_code error, std::size_t) {
+  const auto next_parser = [this]() -> auto& {
+    // The peer has received the request, so it must not be sent again.
+    reused_ = false;
+    MakeParser();
+    return *parser_;
+  };
+  ReadFinalHeader(*stream_, buffer_, *parser_, next_parser, [this](error_code error) {
     // Beast 1.74 finds the announced length too large and then forgets it when the body's first bytes came with the
     // header (basic_parser::put goes on after finish_header).
-    const bool is_too_large = !error && !parser_->skip() && parser_->content_length().value_or(0) > kLargestBodyBytes;
+    const bool is_too_large =
+        !error && !parser_->skip() && parser_->content_length().value_or(0) > settings_.largest_body_bytes;
     if (is_too_large) error = http::error::body_limit;
     if (error) return OnError(error, /*connecting=*/false);
     ReadBody();
@@ -194,6 +206,7 @@ void UserConnection::Close() {
 void UserConnection::Finish(Answer answer) {
   // Moved out first: `done` may send the next request.
   const std::function<void(Answer)> done = std::exchange(done_, nullptr);
+  answer.target = std::string(request_.target());
   done(std::move(answer));
 }
 

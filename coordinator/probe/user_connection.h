@@ -29,6 +29,7 @@ struct Answer {
   unsigned status = 0;                    // 0: none came
   std::string location;                   // of a redirect
   std::string detail;                     // of a failure, where there is more to say than its kind
+  std::string target;                     // that was asked for, such as "/shop/?a=b"
   std::string mismatch;                   // of a response that was not as expected, such as "GET / returned 401"
 };
 
@@ -41,7 +42,6 @@ struct Answer {
 class UserConnection {
  public:
   static constexpr std::size_t kLargestHeaderBytes = 16 << 10;
-  static constexpr uint64_t kLargestBodyBytes = 64 << 10;
 
   UserConnection(boost::asio::io_context& io, ServerAddress& address, const TrafficSettings& settings)
       : io_(io), address_(address), settings_(settings), url_(settings.url) {}
@@ -60,6 +60,7 @@ class UserConnection {
   void Connect();
   void Handshake();
   void Write();
+  void MakeParser();
   void ReadHeader();
   void ReadBody();
   void OnReadDone();

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "common/text.h"
+#include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/placement.h"
@@ -113,7 +114,8 @@ void FollowNode(const HostView& node, HoldContext* context) {
 bool RunsReleaseOfPeers(const v1::NodeHold& hold, HoldContext* context) {
   const v1::ResourceDescription* const resource = FindResource(context->view, hold.resource());
   const std::string version = VersionOf(context->view, hold.resource(), hold.node());
-  if (resource == nullptr || hold.version().empty() || version.empty() || version == hold.version()) return false;
+  if (resource == nullptr || hold.version().empty() || version.empty() || IsSameVersion(version, hold.version()))
+    return false;
   return absl::c_any_of(PeersOfHeldNode(hold, *resource, context).serving, [&](const std::string& peer) {
     return VersionOf(context->view, hold.resource(), peer) == version;
   });

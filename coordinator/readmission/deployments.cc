@@ -5,6 +5,7 @@
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/quarantine.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/rollback.h"
@@ -46,8 +47,8 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
   const v1::OperationState state = operation.end->state();
   *deployment->mutable_ended_at() = ToProto(operation.ended_at);
   deployment->set_reason(operation.end->reason());
-  deployment->set_has_failed(state != v1::OPERATION_STATE_PASSED &&
-                             (deployment->has_failed() || state == v1::OPERATION_STATE_FAILED));
+  const bool is_blamed = state == v1::OPERATION_STATE_FAILED && !IsStopInconclusive(operation);
+  deployment->set_has_failed(state != v1::OPERATION_STATE_PASSED && (deployment->has_failed() || is_blamed));
   deployment->set_has_failed_smoke_test(operation.stop.has_value() &&
                                         operation.stop->cause() == v1::StopRequested::CAUSE_SMOKE_TEST);
   deployment->set_can_resume(ContinuationOf(operation).ok());
@@ -93,6 +94,16 @@ absl::Status CheckMayResume(const Operation& rollout, const std::vector<v1::Depl
   return absl::OkStatus();
 }
 
+absl::Status CheckIsNotStillStarting(const Operation& rollout, const ClusterView& view) {
+  if (!rollout.stop.has_value() || rollout.stop->code() != v1::RESULT_CODE_STILL_STARTING) return absl::OkStatus();
+  const v1::QuarantinedNode* const node = FindQuarantine(view, rollout.stop->node(), rollout.spec.resource());
+  if (node == nullptr || node->cause() != v1::QUARANTINE_CAUSE_UNTESTED) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat(
+      node->node(),
+      " is still starting, and resuming would restart it. Wait until 'jettyfleet status' shows it serving; ",
+      "if the start hangs for good, run 'jettyfleet rollout rollback ", rollout.id, "'"));
+}
+
 absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::Deployment>& deployments) {
   if (!rollout.end.has_value() || rollout.end->state() == v1::OPERATION_STATE_PASSED) return absl::OkStatus();
   for (auto later = deployments.rbegin(); later != deployments.rend(); ++later) {
@@ -128,6 +139,13 @@ v1::NextStep MakeStep(std::string command, std::string effect) {
 v1::NextStep StepToEndDeployment(const std::string& cluster, const v1::Deployment& deployment, bool has_failed_node) {
   if (IsUnderWay(deployment.state()) || IsUnderWay(deployment.rollback().state())) return {};
   const std::string& id = deployment.operation_id();
+  const bool is_inconclusive =
+      deployment.state() == v1::OPERATION_STATE_FAILED && !deployment.has_failed() && !deployment.has_rollback();
+  if (is_inconclusive && deployment.can_resume()) {
+    // A node that is still starting returns by itself, and both commands would stop it.
+    if (has_failed_node) return {};
+    return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
+  }
   if (!IsRolledBack(deployment) && (deployment.can_roll_back() || deployment.has_rollback())) {
     return MakeStep(absl::StrCat("jettyfleet rollout rollback ", id, deployment.can_roll_back() ? "" : " --force"),
                     "restores the previous release");

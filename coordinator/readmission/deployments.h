@@ -19,6 +19,9 @@ void RecordDeployment(const Operation& operation, v1::ClusterHolds* record);
 // longer have what its continuation assumes. `deployments` are the cluster's latest, the newest last.
 absl::Status CheckMayResume(const Operation& rollout, const std::vector<v1::Deployment>& deployments);
 
+// Fails while the node whose long first start has paused the rollout has not come up.
+absl::Status CheckIsNotStillStarting(const Operation& rollout, const ClusterView& view);
+
 // Refuses to roll back a deployment that stopped halfway, if another one has passed since. Only the nodes that it had
 // reached would go back, so the cluster would be left with two releases.
 absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::Deployment>& deployments);

@@ -69,7 +69,8 @@ v1::NodeHold* RecordVerdict(const Operation& operation, const v1::QuarantinedNod
 bool ShouldHaveStayedOut(const Operation& operation, const NodeVisit& run, const v1::QuarantinedNode& verdict,
                          const ClusterView& view) {
   if (SmokeStateOf(operation, view.description, run.node, verdict.resource()) == SmokeState::kFailed) return true;
-  if (!verdict.has_new_release() || !absl::c_linear_search(NodesUpdatedLast(operation), &run)) return false;
+  if (!verdict.has_new_release() || IsStopInconclusive(operation)) return false;
+  if (!absl::c_linear_search(NodesToWithdraw(operation), &run)) return false;
   // No more nodes stay out than the operation was allowed to take out.
   const auto is_of_another_group = [&](const NodeVisit& other) {
     return other.Group() != run.Group() && IsKeptOut(operation, other.node);

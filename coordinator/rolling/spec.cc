@@ -38,6 +38,8 @@ constexpr absl::Duration kStepForEachOther = absl::Seconds(10);
 // A node that is fenced has to boot, which takes a real one minutes.
 constexpr absl::Duration kDefaultStepWithBoot = absl::Minutes(5);
 constexpr absl::Duration kLongestStep = absl::Minutes(30);
+constexpr absl::Duration kDefaultFirstStart = absl::Minutes(10);
+constexpr absl::Duration kLongestFirstStart = absl::Hours(4);
 constexpr uint32_t kNoticeSeconds = 5;
 constexpr absl::Duration kDefaultBaseline = absl::Seconds(5);
 
@@ -63,6 +65,8 @@ absl::Duration TimeForOthers(const v1::ClusterDescription& description, const v1
 }
 
 constexpr absl::Duration kDefaultBake = absl::Seconds(10);
+// Prometheus needs this long to scrape a node and to evaluate a rule, at its default intervals of a minute each.
+constexpr absl::Duration kDefaultBakeForAlerts = absl::Minutes(2);
 constexpr uint32_t kDefaultSlowerPercent = 50;
 constexpr absl::Duration kDefaultTaskLimit = absl::Hours(1);
 constexpr absl::Duration kLongestByHand = absl::Hours(31 * 24);
@@ -200,7 +204,7 @@ absl::Status CheckTask(const v1::DrillSpec& spec) {
 }
 
 // Without effect on a spec that has no rollout. The archive's digest and size come from whoever keeps archives.
-void FillRolloutDefaults(const v1::ResourceDescription& resource, v1::DrillSpec* spec) {
+void FillRolloutDefaults(const v1::ResourceDescription& resource, bool watches_alerts, v1::DrillSpec* spec) {
   if (!spec->has_rollout()) return;
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
   if (rollout->has_task()) FillTaskDefaults(rollout);
@@ -226,7 +230,10 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, v1::DrillSpec*
   if (PolicyOf(*spec).runs_smoke_tests() && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
     rollout->set_smoke_test(v1::SMOKE_TEST_MODE_ON);
   }
-  if (!rollout->has_bake()) *rollout->mutable_bake() = ToProto(kDefaultBake);
+  if (!rollout->has_bake()) {
+    *rollout->mutable_bake() = ToProto(watches_alerts ? kDefaultBakeForAlerts : kDefaultBake);
+    rollout->set_bake_may_end_early(!watches_alerts);
+  }
   if (rollout->max_unavailable() == 0) rollout->set_max_unavailable(1);
   if (rollout->on_failure() == v1::ON_FAILURE_UNSPECIFIED) {
     rollout->set_on_failure(rollout->cannot_go_back() ? v1::ON_FAILURE_PAUSE : v1::ON_FAILURE_ROLLBACK);
@@ -305,10 +312,13 @@ void FillTimeLimits(const v1::ClusterDescription& description, const SiteTimes& 
   const absl::Duration others = TimeForOthers(description, *spec);
   if (!spec->has_drain_deadline()) *spec->mutable_drain_deadline() = ToProto(DefaultDrain(*spec));
   if (!spec->has_gate_deadline()) *spec->mutable_gate_deadline() = ToProto(limits.gate);
-  // An operator's step deadline applies to the stop as well.
+  // An operator's step deadline applies to the stop and to a first start as well.
   if (!spec->has_step_deadline()) {
     const absl::Duration boot = PolicyOf(*spec).node_may_leave_cluster() ? kDefaultStepWithBoot : absl::ZeroDuration();
     *spec->mutable_step_deadline() = ToProto(std::min(std::max(limits.start, boot) + others, kLongestStep));
+    if (PolicyOf(*spec).release == Policy::Release::kNew && !spec->has_start_deadline()) {
+      *spec->mutable_start_deadline() = ToProto(std::max(kDefaultFirstStart, FromProto(spec->step_deadline())));
+    }
     const bool awaits_stop = !PolicyOf(*spec).injects_fault || TraitsOf(*spec).stops_unit;
     if (awaits_stop && limits.stop + others > FromProto(spec->step_deadline())) {
       *spec->mutable_stop_deadline() = ToProto(std::min(limits.stop + others, kLongestStep));
@@ -349,7 +359,9 @@ void FillDefaults(const v1::ClusterDescription& description, const SiteTimes& si
   if (PolicyOf(*spec).injects_fault && !spec->budget().has_failed_requests()) {
     spec->mutable_budget()->set_failed_requests(kNoticeSeconds * TrafficOf(description, spec->resource()).traffic.requests_per_second());
   }
-  FillRolloutDefaults(resource == nullptr ? v1::ResourceDescription::default_instance() : *resource, spec);
+  const bool watches_alerts = PolicyOf(*spec).watches_alerts && !description.alerts().stop_on().empty();
+  FillRolloutDefaults(resource == nullptr ? v1::ResourceDescription::default_instance() : *resource, watches_alerts,
+                      spec);
   if (!spec->has_baseline()) {
     *spec->mutable_baseline() = ToProto(kDefaultBaseline);
     // Whoever compares how fast each node answers needs answers of each.
@@ -412,6 +424,9 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
   status.Update(CheckDuration("step_deadline", spec.step_deadline(), absl::Seconds(5), kLongestStep));
   if (spec.has_stop_deadline()) {
     status.Update(CheckDuration("stop_deadline", spec.stop_deadline(), absl::Seconds(5), kLongestStep));
+  }
+  if (spec.has_start_deadline()) {
+    status.Update(CheckDuration("start_deadline", spec.start_deadline(), absl::Seconds(5), kLongestFirstStart));
   }
   status.Update(CheckDuration("gate_deadline", spec.gate_deadline(), absl::Seconds(1), absl::Minutes(30)));
   if (spec.has_change_timeout()) {

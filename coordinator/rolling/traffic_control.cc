@@ -77,6 +77,10 @@ void PollClientErrors(StepContext* context) {
   const bool is_needed = is_out || context->now < WatchedUntil(context->op) ||
                          (context->op.planned && context->op.policy.compares_traffic);
   if (context->op.stop.has_value() || !is_needed) return;
+  const TrafficView& traffic = context->input.traffic;
+  // The comparison of nodes works in intervals of a second, also where no load balancer reports counters.
+  if (context->op.policy.compares_traffic && traffic.running) context->WakeAt(context->now + kClientsPoll);
+  if (traffic.site_problem.has_value()) context->AskAllNodes(Reach::Fact::kHttp, kClientsPoll);
   for (const auto& [name, balancer] : context->view.load_balancers) {
     const bool counts_errors = absl::c_any_of(balancer.report.lb_servers(),
                                               [](const v1::LbServerFact& server) { return server.has_clients(); });

@@ -82,6 +82,7 @@ std::map<std::string, std::string> FilledIn() {
       defaults[name + "max-failed"] = absl::StrCat(fleet.spec().max_failed());
       if (!rollout) continue;
       defaults[name + "bake"] = Text(spec.rollout().bake());
+      defaults[name + "start-deadline"] = Text(spec.start_deadline());
       defaults[name + "max-unavailable"] = absl::StrCat(spec.rollout().max_unavailable());
       defaults[name + "budget-slower"] = absl::StrCat(spec.budget().slower_percent());
       defaults[name + "wave-bake"] = Text(fleet.spec().bake());

@@ -68,7 +68,9 @@ std::vector<std::string> CheckTimes(const SimSetup& setup, SimWorld* world) {
       violations.push_back(absl::StrCat("it was unclear whether ", entered.node(), " serves"));
     }
     const bool ended = event.record.has_operation_ended();
-    const bool goes_on = entered.step() == v1::NODE_STEP_GATE || (ended && world->outcome() == kPassed);
+    // A rollback only watches its last node.
+    const bool is_next_node = entered.step() == v1::NODE_STEP_GATE && setup.rollout != Rollout::kBack;
+    const bool goes_on = is_next_node || (ended && world->outcome() == kPassed);
     if (bakes && visited && goes_on && event.at - watched_since < kBake) {
       violations.push_back(absl::StrCat("watched for ", absl::FormatDuration(event.at - watched_since)));
     }

@@ -173,6 +173,18 @@ void AddFeatures(const FeatureSet& features, Chance* chance, SimSetup* setup) {
   if (features.Has(Feature::kStopOn) && !setup->change.has_value()) AddStopOn(chance, &setup->prometheus);
 }
 
+void AddDatabaseEvents(Chance* chance, SimSetup* setup) {
+  const bool is_good_release = setup->scenario == v1::SCENARIO_ROLLOUT &&
+                               setup->rollout == SimSetup::Rollout::kForward && !setup->archive_is_bad &&
+                               !setup->archive_is_faulty && setup->sick.empty() &&
+                               !setup->clients.release_lacks_pages && setup->unit_lives == absl::InfiniteDuration();
+  if (!is_good_release || setup->change.has_value()) return;
+  if (chance->Percent(20)) setup->migration_time = chance->Between(absl::Seconds(30), absl::Minutes(3));
+  if (!chance->Percent(30)) return;
+  setup->outage_after = chance->Between(absl::Seconds(5), absl::Seconds(90));
+  setup->outage_lasts = chance->Between(absl::Seconds(1), absl::Seconds(12));
+}
+
 FeatureSet FeaturesExercised(SimWorld* world) {
   FeatureSet exercised;
   bool runs = false;

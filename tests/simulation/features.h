@@ -50,6 +50,9 @@ FeatureSet DrawFeatures(Chance* chance);
 // Gives the setup, whose operation is already chosen, these features, and draws their details.
 void AddFeatures(const FeatureSet& features, Chance* chance, SimSetup* setup);
 
+// Gives some rollouts of a good release a migration at its first start, or a short outage of the database.
+void AddDatabaseEvents(Chance* chance, SimSetup* setup);
+
 // Returns the features that had an effect in a finished run. Being drawn is not enough: the second balancer must have
 // been commanded, the virtual IP must have moved, the alert must have fired during the operation, and so on.
 FeatureSet FeaturesExercised(SimWorld* world);

@@ -93,7 +93,11 @@ Decision TrustsEverything(const Operation& operation, const ClusterView& view, c
                           absl::Time now) {
   ClusterView healthy = view;
   SeesEverybodyServe(&healthy);
-  return Decide(operation, healthy, input, now);
+  OperationInput unsuspecting = input;
+  unsuspecting.traffic.site_problem.reset();
+  unsuspecting.traffic.real_traffic.clear();
+  unsuspecting.traffic.real_traffic_awaits.reset();
+  return Decide(operation, healthy, unsuspecting, now);
 }
 
 // One that does not have HAProxy make another check before it calls a server up.

@@ -47,7 +47,7 @@ int CloneMaxOf(const v1::SetMeta& set, int before) {
 }
 
 v1::SmokeTestResult SmokeVerdict(const SimCluster& cluster, const std::string& node, const std::string& resource) {
-  bool passes = cluster.Serves(node) && !cluster.faulty_archives.contains(cluster.nodes().at(node).serves);
+  bool passes = cluster.Succeeds(node) && !cluster.faulty_archives.contains(cluster.nodes().at(node).serves);
   for (const SimApplication* const other : cluster.others) {
     if (other->name() == resource) passes = other->Serves(node);
   }

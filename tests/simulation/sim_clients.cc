@@ -30,7 +30,9 @@ void SimClients::SendForOneSecond() {
     uint64_t missing = 0;
     for (int i = 0; i < requests; ++i) missing += chance_->Percent(percent_missing);
     count.set_requests(count.requests() + requests);
-    count.set_status_4xx(count.status_4xx() + missing);
+    count.set_status_3xx(0);
+    count.set_status_4xx(count.status_4xx() + (cluster_->is_database_away ? 0 : missing));
+    count.set_errors(count.errors() + (cluster_->is_database_away ? requests : 0));
   }
   events_->After(absl::Seconds(1), [this] { SendForOneSecond(); });
 }

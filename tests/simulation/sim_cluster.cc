@@ -1,6 +1,7 @@
 #include "tests/simulation/sim_cluster.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -295,8 +296,10 @@ void SimCluster::Start(Node* node) {
       if (current()) KillUnit(node->name);
     });
   });
+  const absl::Duration migration =
+      node->archive == migrating_archive ? std::exchange(migration_time, absl::ZeroDuration()) : absl::ZeroDuration();
   const absl::Duration bound =
-      kStartTime + kBindTime + start_time + chance_->Between(absl::ZeroDuration(), absl::Milliseconds(300));
+      kStartTime + kBindTime + start_time + migration + chance_->Between(absl::ZeroDuration(), absl::Milliseconds(300));
   events_->After(bound, [this, node, current] {
     if (!current()) return;
     node->port = true;

@@ -133,6 +133,12 @@ class SimCluster {
     const Node& node = nodes_.at(name);
     return node.powered && node.http && !node.frozen && !node.port_dropped;
   }
+  // Returns true if a request to the node succeeds, which also needs the database that all nodes share.
+  bool Succeeds(const std::string& name) const { return Serves(name) && !is_database_away; }
+  void SetDatabaseAway(bool is_away) {
+    is_database_away = is_away;
+    for (const auto& [name, node] : nodes_) Changed(name);
+  }
   // Returns true if Jetty accepts requests on the node, whatever it answers.
   bool Listens(const std::string& name) const {
     const Node& node = nodes_.at(name);
@@ -207,6 +213,10 @@ class SimCluster {
   absl::Duration longest_fill;  // as SimSetup has it
   absl::Duration stop_time;     // as SimSetup has it
   absl::Duration start_time;    // as SimSetup has it
+  // The first start of `migrating_archive` on any node takes `migration_time` longer.
+  std::string migrating_archive;
+  absl::Duration migration_time;
+  bool is_database_away = false;
   // Returns true if the node's instance listens, but fails the described health request because of its archive.
   bool RunsBadArchive(const std::string& name) const {
     const Node& node = nodes().at(name);

@@ -242,7 +242,8 @@ v1::PortFact SimCluster::ReadPort(const std::string& name) const {
 v1::HttpFact SimCluster::ReadHttp(const std::string& name) const {
   v1::HttpFact fact;
   fact.set_resource(kSimResource);
-  fact.set_healthy(Serves(name) ? v1::ANSWER_YES : v1::ANSWER_NO);
+  fact.set_healthy(Succeeds(name) ? v1::ANSWER_YES : v1::ANSWER_NO);
+  if (Listens(name)) fact.set_status(Succeeds(name) ? 200 : 503);
   return fact;
 }
 

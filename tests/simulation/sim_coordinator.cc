@@ -340,7 +340,7 @@ void SimCoordinator::Probe() {
   events_->After(absl::Seconds(1) / view().description.traffic().requests_per_second(), [this] {
     if (dead_ || !input_.traffic.running) return;
     const std::string node = balancers_->NextServer();
-    const bool served = !node.empty() && cluster_->Serves(node);
+    const bool served = !node.empty() && cluster_->Succeeds(node);
     for (const std::string& window : {std::string(), window_}) {
       v1::TrafficSummary& summary = input_.traffic.windows[window];
       summary.set_requests(summary.requests() + 1);
@@ -350,6 +350,7 @@ void SimCoordinator::Probe() {
         v1::NodeLatency& latency = (*summary.mutable_by_node())[node];
         latency.set_answers(latency.answers() + 1);
         latency.set_p50_us(kAnswerMicroseconds);
+        latency.set_total_us(latency.answers() * kAnswerMicroseconds);
       }
       if (window_.empty()) break;
     }

@@ -115,6 +115,11 @@ struct SimSetup {
   absl::Duration smoke_test_takes;
   // The new archive passes its health check and fails the smoke test.
   bool archive_is_faulty = false;
+  // The new archive migrates the database at its first start, which takes this much longer.
+  absl::Duration migration_time;
+  // The database that all nodes share is away for `outage_lasts`, beginning `outage_after` the start of the run.
+  absl::Duration outage_after;
+  absl::Duration outage_lasts;
   // Every HAProxy has these real clients.
   ClientsSetup clients;
   // This is the operation's budget for cut connections.
@@ -126,7 +131,7 @@ struct SimSetup {
   ReadmissionController::Decider decide_holds = DecideHolds;
 
   bool is_scheduled() const { return window > absl::ZeroDuration(); }
-  bool is_slow() const { return start_time > absl::ZeroDuration() || stop_time > absl::ZeroDuration(); }
+  bool is_slow() const { return start_time + stop_time + migration_time > absl::ZeroDuration(); }
 };
 
 }  // namespace jettyfleet

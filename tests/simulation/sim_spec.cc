@@ -84,7 +84,6 @@ void FillRollout(const SimSetup& setup, v1::DrillSpec* spec) {
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
   *rollout->mutable_bake() = ToProto(absl::Seconds(3));
   rollout->set_max_unavailable(setup.max_unavailable);
-  if (!setup.few_answers) spec->mutable_budget()->set_slower_percent(0);
   if (setup.rollout == SimSetup::Rollout::kNodeOut) {
     *rollout->mutable_task()->mutable_by_hand() = ToProto(absl::Hours(4));
     return;

@@ -111,6 +111,8 @@ SimWorld::SimWorld(const SimSetup& setup)
   cluster_.tells_configuration = setup.change.has_value() || setup.stop_time > absl::ZeroDuration();
   cluster_.stop_time = setup.stop_time;
   cluster_.start_time = setup.start_time;
+  cluster_.migrating_archive = kSimNew;
+  cluster_.migration_time = setup.migration_time;
   if (setup.archive_is_bad) cluster_.bad_archives.insert(kSimNew);
   if (setup.archive_is_faulty) {
     cluster_.faulty_archives.insert(kSimNew);
@@ -531,6 +533,12 @@ void SimWorld::PlanAlert() {
   events_.After(setup_.alert_after + setup_.alert_lasts, [this] { SetAlert(""); });
 }
 
+void SimWorld::PlanDatabaseOutage() {
+  if (setup_.outage_lasts == absl::ZeroDuration()) return;
+  events_.After(setup_.outage_after, [this] { cluster_.SetDatabaseAway(true); });
+  events_.After(setup_.outage_after + setup_.outage_lasts, [this] { cluster_.SetDatabaseAway(false); });
+}
+
 void SimWorld::PlanSiteData() {
   if (setup_.site_data_node.empty()) return;
   events_.After(setup_.site_data_after, [this] {
@@ -704,6 +712,7 @@ void SimWorld::RunFor(absl::Duration duration) {
 
 void SimWorld::Run() {
   PlanAlert();
+  PlanDatabaseOutage();
   PlanSiteData();
   setup_.change.has_value() ? RunChange() : RunOperation();
   if (setup_.rollout == SimSetup::Rollout::kNodeOut) PlanNodeBack(setup_.targets.front(), setup_.node_back_after);

@@ -100,6 +100,7 @@ class SimWorld {
   v1::OperationState OutcomeOf(const std::string& operation_id) const;
   void AddAddress();
   void PlanAlert();
+  void PlanDatabaseOutage();
   void PlanSiteData();
   void SetAlert(const std::string& firing);
   // The operator runs `node back` after `delay`, and again until the node's agent is connected.

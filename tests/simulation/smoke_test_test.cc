@@ -45,7 +45,9 @@ OperationRunner::Decider FailingTests(const std::string& part) {
 // Makes a request of the test traffic fail once the first node is finished.
 OperationRunner::Decider FailingClientsAfterFirstNode() {
   return WithInput([](const Operation& operation, OperationInput* input) {
-    if (!operation.visits.empty() && operation.visits.front().ended) input->traffic.windows[""].set_failures(1);
+    if (operation.visits.empty() || !operation.visits.front().ended || input->traffic.real_traffic.empty()) return;
+    input->traffic.real_traffic[0].set_verdict(v1::RealTrafficReport::VERDICT_WORSE);
+    input->traffic.real_traffic[0].set_code(v1::RESULT_CODE_BUDGET_EXCEEDED);
   });
 }
 

@@ -328,7 +328,9 @@ void PlanNeighbours(SimWorld* world, SimBalancer* balancer) {
 SimSetup SetupOf(uint64_t seed) {
   Chance chance(seed * 2 + 1);
   const int nodes = 3 + chance.Below(3);
-  return Draw(seed, nodes, v1::SCENARIO_UNSPECIFIED, &chance);
+  SimSetup setup = Draw(seed, nodes, v1::SCENARIO_UNSPECIFIED, &chance);
+  AddDatabaseEvents(&chance, &setup);
+  return setup;
 }
 
 SimSetup RolloutSetupOf(uint64_t seed) {

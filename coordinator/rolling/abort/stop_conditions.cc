@@ -2,9 +2,11 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/rolling/abort/action_problems.h"
@@ -21,7 +23,37 @@ StepResult FailIfProblem(v1::ResultCode code, const std::string& problem) {
   return problem.empty() ? StepResult::Done() : StepResult::Failed(code, problem);
 }
 
+// Returns true if a failure of the entire site, such as that of a database, can lead to a stop with this code.
+bool MayFollowFromSiteProblem(v1::ResultCode code) {
+  switch (CauseOf(code)) {
+    case v1::StopRequested::CAUSE_GATE:
+    case v1::StopRequested::CAUSE_CLUSTER:
+    case v1::StopRequested::CAUSE_AUDIT:
+    case v1::StopRequested::CAUSE_SMOKE_TEST:
+    case v1::StopRequested::CAUSE_ACTION_FAILED:
+      return code != v1::RESULT_CODE_UNHEALTHY_DURING_BAKE;
+    default:
+      return code == v1::RESULT_CODE_DEADLINE_MISSED;
+  }
+}
+
 }  // namespace
+
+v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code, std::string reason,
+                                    const StepContext& context) {
+  const TrafficView& traffic = context.input.traffic;
+  const bool is_inconclusive = traffic.site_problem.has_value() && MayFollowFromSiteProblem(code);
+  if (is_inconclusive && code != v1::RESULT_CODE_SITE_PROBLEM && context.op.Touched()) {
+    absl::StrAppend(&reason, "; the entire site had a problem at the time: ", traffic.site_problem->symptom);
+  }
+  v1::StopRequested stop = MakeStop(code, std::move(reason));
+  stop.set_node(node);
+  stop.set_during_site_problem(is_inconclusive);
+  for (const v1::RealTrafficReport& report : traffic.real_traffic) {
+    if (report.code() == code) stop.add_worse_nodes(report.node());
+  }
+  return stop;
+}
 
 StepResult CheckOperationStopConditions(const StepContext& context) {
   const Operation& operation = context.op;
@@ -42,6 +74,10 @@ StepResult CheckOperationStopConditions(const StepContext& context) {
       FailIfProblem(v1::RESULT_CODE_ALERT_FIRED, NewAlertProblem(operation, context.view, context.input.stop_on)));
   // Requests that fail before the first gate count once it has opened, since the gate can often name their cause.
   if (operation.IsBeforeFirstBaseline() && !operation.Touched()) return StepResult::Done();
+  if (const v1::RealTrafficReport* const worse = FindWorseNode(operation, context.input.traffic)) {
+    return StepResult::Failed(worse->code(),
+                              absl::StrCat(worse->resource(), worse->resource().empty() ? "" : ": ", worse->reason()));
+  }
   return FailIfProblem(v1::RESULT_CODE_BUDGET_EXCEEDED, OverspentBudget(operation, context.input.traffic).value_or(""));
 }
 
@@ -59,7 +95,7 @@ StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& contex
   // `min_serving` is not enforced for a node that is being repaired or gets a missed release, because it was not
   // counted as serving.
   const bool takes_capacity = !is_repair && operation.policy.affects_clients && run.step <= v1::NODE_STEP_LEAVE;
-  if (!takes_capacity) return StepResult::Done();
+  if (!takes_capacity || context.now < context.input.traffic.failing_peers_excused_until) return StepResult::Done();
   return FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, CapacityProblem(operation, context.view, run));
 }
 

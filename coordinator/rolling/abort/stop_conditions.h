@@ -3,13 +3,19 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_ABORT_STOP_CONDITIONS_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_ABORT_STOP_CONDITIONS_H_
 
+#include <string>
+
 #include "coordinator/hold/step_result.h"
 #include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 
-// Fails on an operator's abort, a lease that somebody else has changed in the CIB, a disabled resource, or an exceeded
-// error budget.
+// Returns the record of a stop, which says whether the comparison of the nodes blames some of them or the entire site.
+v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code, std::string reason,
+                                    const StepContext& context);
+
+// Fails on an operator's abort, a lease that somebody else has changed in the CIB, a disabled resource, a node that is
+// worse than the others, or an exceeded error budget.
 StepResult CheckOperationStopConditions(const StepContext& context);
 
 // Fails if the cluster has changed for the worse since the node passed its precheck, or if an action on the node has

@@ -71,18 +71,20 @@ inline constexpr absl::Duration kAuditPoll = absl::Seconds(1);
 // the CIB reaches the nodes one after the other.
 inline constexpr absl::Duration kAuditSettle = absl::Seconds(5);
 
-// Fewer answers of a node than this tell nothing about how fast it is; a cold start's first answers are among them.
+// The baseline before a later node needs at least this many answers.
 inline constexpr int kFewestAnswers = 30;
-// So many tell it before the time is over.
-inline constexpr int kManyAnswers = 500;
-// What answers slowly gives few answers: a watch lasts so much longer for kFewestAnswers.
+// A bake time is extended by at most this until a node has given enough test answers to compare its response time.
 inline constexpr absl::Duration kLongerForAnswers = absl::Seconds(30);
-// A JVM answers its first requests slowly. A shorter bake time is extended to this before a node is called too slow.
-inline constexpr absl::Duration kWarmUpTime = absl::Seconds(30);
+// A bake time is extended by at most this for a node that is slow, but keeps getting faster.
+inline constexpr absl::Duration kLongestWarmUp = absl::Minutes(5);
+// The default bake time lasts at least this long, even if there is enough evidence earlier.
+inline constexpr absl::Duration kShortestBake = absl::Seconds(3);
+// A rollout waits this long for the entire site to recover, and then pauses.
+inline constexpr absl::Duration kLongestSiteProblem = absl::Minutes(2);
 // A bake time is extended by at most this, to get enough real requests or to settle a suspicion.
 inline constexpr absl::Duration kLongerForRealTraffic = absl::Minutes(2);
-// What is slower by less than this is not called so, however fast it was: on a busy machine the medians of two runs of
-// the same application differ by a few milliseconds (measured).
+// What is slower by less than this is not called so, however fast it was: on a busy machine the response times of two
+// runs of the same application differ by a few milliseconds (measured).
 inline constexpr absl::Duration kLeastSlower = absl::Milliseconds(20);
 
 // Requests in flight when the traffic ends are waited for this long.

@@ -11,6 +11,7 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/node/first_start.h"
 #include "coordinator/rolling/node/return_wait.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
@@ -30,7 +31,9 @@ std::string ExplainWhyNodeHasNotLeft(const NodeRun& run, const StepContext& cont
 // spent waiting for the load balancer's health check is added, because it depends on the site's check interval.
 absl::Time RecoveryDeadlineWithoutSmokeTests(const NodeRun& run, const StepContext& context) {
   const Operation& operation = context.op;
-  const absl::Time deadline = operation.Since(run, v1::NODE_STEP_RESTORE) + FromProto(operation.spec.step_deadline());
+  const absl::Time deadline =
+      std::max(operation.Since(run, v1::NODE_STEP_RESTORE) + FromProto(operation.spec.step_deadline()),
+               FirstStartDeadline(run, context));
   const absl::Time undrain_began = run.Entered(v1::NODE_STEP_LB_READY);
   if (undrain_began == absl::InfinitePast()) return deadline;
   if (run.HasReached(v1::NODE_STEP_LB_READY)) return deadline + (run.Reached(v1::NODE_STEP_LB_READY) - undrain_began);
@@ -46,7 +49,8 @@ absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
 std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) {
   std::string text =
       absl::StrCat("the instance had not recovered ", absl::FormatDuration(FromProto(context.op.spec.step_deadline())),
-                   " after it was allowed to run again; still waiting for ", WaitsFor(context.op, context.view, run));
+                   " after it was allowed to run again (--step-deadline); still waiting for ",
+                   WaitsFor(context.op, context.view, run));
   if (run.health == v1::NODE_HEALTH_SICK) {
     text += ". The node was already down, and the operation did not repair it; the other nodes were left unchanged";
   }

@@ -22,8 +22,10 @@ bool CanOthersTakeOver(const NodeRun& run, const StepContext& context) {
     if (other.Group() == run.Group()) query.except.insert(other.node);
   }
   const std::set<std::string> serving = CountPeers(context.view, *context.resource, query).serving;
-  const auto has_old_release = [&operation](const std::string& node) { return !MayHaveChanged(operation, node); };
-  return serving.size() >= operation.spec.min_serving() && absl::c_any_of(serving, has_old_release);
+  const auto is_better = [&](const std::string& node) {
+    return !MayHaveChanged(operation, node) || (WasFoundWorse(operation, run.node) && !WasFoundWorse(operation, node));
+  };
+  return serving.size() >= operation.spec.min_serving() && absl::c_any_of(serving, is_better);
 }
 
 StepResult KeepOut(const NodeRun& run, StepContext* context) {

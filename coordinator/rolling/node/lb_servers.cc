@@ -1,5 +1,6 @@
 #include "coordinator/rolling/node/lb_servers.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -78,6 +79,19 @@ StepResult SendServerChange(const LeasedServer& server, const std::string& purpo
                             Reach* reach) {
   reach->Act(server.host, server.node, purpose, SetServerAction(change), kLbActionTimeout);
   return StepResult::Recorded("a change of a server's state");
+}
+
+StepResult ExtendServerLeases(const NodeRun& run, absl::Duration needed, StepContext* context) {
+  LbDrain drain = BuildLbDrain(context->op, context->view, run);
+  drain.lease = std::max(drain.lease, 2 * needed);
+  StepResult all = StepResult::Done();
+  for (const LeasedServer& server : drain.servers) {
+    if (server.lb == nullptr || !HoldsLease(*server.lb, server.lease_id)) continue;
+    if (WasReturnedToRotation(server, context->op)) continue;
+    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
+                               {.time_left = needed}, context));
+  }
+  return all;
 }
 
 }  // namespace jettyfleet

@@ -6,6 +6,7 @@
 
 #include "coordinator/fleet/view.h"
 #include "coordinator/hold/lb_drain.h"
+#include "coordinator/rolling/interface/step_context.h"
 #include "coordinator/rolling/model/operation.h"
 
 namespace jettyfleet {
@@ -20,6 +21,10 @@ bool WasReturnedToRotation(const LeasedServer& server, const Operation& operatio
 // Records and sends one change of a server's state. `purpose` is the prefix of the action's id.
 StepResult SendServerChange(const LeasedServer& server, const std::string& purpose, const ServerChange& change,
                             Reach* reach);
+
+// Renews those of the node's leases at load balancers that could expire within `needed`. The caller need not wait for
+// the answer, because the present leases still hold.
+StepResult ExtendServerLeases(const NodeRun& run, absl::Duration needed, StepContext* context);
 
 }  // namespace jettyfleet
 

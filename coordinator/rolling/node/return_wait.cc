@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
+#include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/model/applications.h"
@@ -59,9 +60,10 @@ std::string HttpSeen(const Operation& operation, const HostView* host, const v1:
   if (http->body_matches() == v1::ANSWER_NO) absl::StrAppend(&seen, ", but not with the expected body");
   const std::string version = VersionToServe(operation.spec.rollout(), resource);
   if (operation.policy.changes_release() && !resource.health().version().empty() && !version.empty() &&
-      http->version() != version) {
-    absl::StrAppend(&seen, http->version().empty() ? std::string(", without a version")
-                                                   : absl::StrCat(" from version ", http->version()));
+      !IsSameVersion(http->version(), version)) {
+    absl::StrAppend(&seen, http->version().empty()
+                               ? std::string(", without a version")
+                               : absl::StrCat(" from version ", http->version(), " instead of ", version));
   }
   return seen;
 }

@@ -1,34 +1,17 @@
 #include "coordinator/rolling/node/smoke_run.h"
 
-#include <algorithm>
 #include <string>
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/hold/lease_renewal.h"
-#include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
-
-// Renews those of the node's leases at load balancers that could expire within `needed`. The test does not wait for the
-// answer, because the present leases still hold.
-StepResult ExtendLeasesForTest(const NodeRun& run, absl::Duration needed, StepContext* context) {
-  LbDrain drain = BuildLbDrain(context->op, context->view, run);
-  drain.lease = std::max(drain.lease, 2 * needed);
-  StepResult all = StepResult::Done();
-  for (const LeasedServer& server : drain.servers) {
-    if (server.lb == nullptr || !HoldsLease(*server.lb, server.lease_id)) continue;
-    if (WasReturnedToRotation(server, context->op)) continue;
-    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
-                               {.time_left = needed}, context));
-  }
-  return all;
-}
 
 StepResult SmokeTestFailure(const NodeRun& run, const Application& application, const Clearance& clearance) {
   const bool has_verdict = clearance.verdict == Clearance::Verdict::kFailed;
@@ -57,7 +40,10 @@ StepResult RunSmokeTest(const NodeRun& run, const Application& application, Step
   }
   if (ConnectedNode(context->view, run.node) == nullptr) return StepResult::Waiting("the node's agent to connect");
   const SmokeTestPlan plan = *DueSmokeTest(operation, context->view.description, run.node, resource);
-  StepResult sent = ExtendLeasesForTest(run, SmokeTestTimeout(plan) + kLeaseEndMargin, context);
+  // A stopped operation keeps clients away for longer only from a node that it has changed.
+  const bool may_return = operation.is_stopped() && !MayHaveChanged(operation, run.node) && !operation.policy.runs_task;
+  StepResult sent =
+      may_return ? StepResult::Done() : ExtendServerLeases(run, SmokeTestTimeout(plan) + kLeaseEndMargin, context);
   sent.Merge(context->Send(run.node, run.node, purpose, SmokeTestAction(plan, context->view, run.node),
                            SmokeTestTimeout(plan)));
   return sent;

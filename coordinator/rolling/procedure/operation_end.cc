@@ -34,7 +34,9 @@ std::string FinalStopReason(const Operation& operation, const ClusterView& view,
   const v1::StopRequested& stop = *operation.stop;
   const bool is_over_budget = stop.cause() == v1::StopRequested::CAUSE_BUDGET;
   if (!is_over_budget && stop.cause() != v1::StopRequested::CAUSE_DEADLINE) return stop.reason();
-  std::string reason = is_over_budget ? OverspentBudget(operation, traffic).value_or(stop.reason()) : stop.reason();
+  // The figures of a comparison are final.
+  const bool has_new_figures = is_over_budget && stop.worse_nodes().empty();
+  std::string reason = has_new_figures ? OverspentBudget(operation, traffic).value_or(stop.reason()) : stop.reason();
   const std::string disabled = is_over_budget ? DisabledProblem(view, operation.spec.resource()) : "";
   for (const std::string& cause : {disabled, DescribeFailureOfNewRelease(operation, view)}) {
     if (!cause.empty()) absl::StrAppend(&reason, "; ", cause);
@@ -75,6 +77,7 @@ v1::OperationEnded BuildOperationEnd(const Operation& operation, const ClusterVi
     end.add_remark_codes(code);
   };
   add_remark(v1::REMARK_CODE_TRAFFIC_URL_GUESSED, RemarkOnGuessedProbeUrl(operation, view, traffic));
+  add_remark(v1::REMARK_CODE_SITE_PROBLEM, traffic.earlier_site_problem);
   for (const v1::Remark& remark : Remarks(operation, Outcome(operation), view, end.traffic()))
     add_remark(remark.code(), remark.text());
   add_remark(v1::REMARK_CODE_LOCK_NOT_RELEASED, lock_remark);

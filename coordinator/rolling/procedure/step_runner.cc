@@ -6,13 +6,13 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
-#include "common/result_codes.h"
 #include "coordinator/hold/lock.h"
 #include "coordinator/rolling/abort/cleanup.h"
 #include "coordinator/rolling/abort/recover_lost_lease.h"
 #include "coordinator/rolling/abort/stop_conditions.h"
 #include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/node/absence.h"
+#include "coordinator/rolling/node/first_start.h"
 #include "coordinator/rolling/node/unverified_release.h"
 #include "coordinator/rolling/procedure/node_deadline.h"
 #include "coordinator/rolling/procedure/operation_end.h"
@@ -210,7 +210,9 @@ void StepRunner::ReportWait(const std::string& node, absl::string_view step_name
   absl::Time until = details.until;
   const NodeRun* const run = FindActiveNodeRun(context_->op, node);
   if (run != nullptr && run->step >= v1::NODE_STEP_DRAIN && !context_->op.is_stopped()) {
-    until = std::min(until, NodeDeadlineAt(*run, CurrentDeadline(*run), *context_));
+    // A first start renews its leases, so their present end does not limit it.
+    until = std::min(until, IsStillStarting(*run, *context_) ? FirstStartDeadline(*run, *context_)
+                                                             : NodeDeadlineAt(*run, CurrentDeadline(*run), *context_));
   }
   // A step without a deadline is waiting for an agent's answer, which has a limit of its own.
   if (until == absl::InfiniteFuture() && !IsPausedBetweenNodes(context_->op)) until = LastReplyDeadline(context_->op);
@@ -313,8 +315,8 @@ void StepRunner::BuildReportAndFinishNode(const NodeRun& run) {
   if (operation.stop.has_value() && operation.UnderWay().size() > 1) return;
   context_->Traffic(TrafficCommand::kWindow, BakeWindow(run));
   // The probe's simulated users are sticky to the other nodes. New users also reach the returned node, so that its
-  // latency can be measured.
-  if (operation.spec.budget().slower_percent() > 0) context_->Traffic(TrafficCommand::kNewUsers);
+  // responses can be compared.
+  if (operation.policy.compares_traffic) context_->Traffic(TrafficCommand::kNewUsers);
 }
 
 void StepRunner::RecordNodeReport(const v1::NodeReport& report) {
@@ -325,9 +327,8 @@ void StepRunner::RecordNodeReport(const v1::NodeReport& report) {
 }
 
 void StepRunner::RecordOperationStop(const std::string& node, v1::ResultCode code, absl::string_view reason) {
-  v1::StopRequested* const stop = context_->Record(std::string(reason)).mutable_stop_requested();
-  *stop = MakeStop(code, std::string(reason));
-  stop->set_node(node);
+  const v1::StopRequested stop = MakeOperationStop(node, code, std::string(reason), *context_);
+  *context_->Record(stop.reason()).mutable_stop_requested() = stop;
 }
 
 void StepRunner::StopForBug(const std::string& problem) {

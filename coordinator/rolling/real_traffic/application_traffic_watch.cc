@@ -2,205 +2,512 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdint>
-#include <optional>
-#include <utility>
+#include <functional>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
-#include "coordinator/rolling/model/release_content.h"
-#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/fleet/own_traffic.h"
 #include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
 namespace {
 
-// If no node with the old release is left, updated nodes are compared with the past until the new release has had real
-// requests for so many intervals. Errors that begin later on all nodes at once are more likely a database's.
-constexpr int kIntervalsAgainstPast = 30;
+using Peers = ComparedInterval::Peers;
 
-bool HasReturned(const NodeVisit& run) { return run.Entered(v1::NODE_STEP_LB_READY) != absl::InfinitePast(); }
+// A release is watched for so many real requests before the rollout goes on. A fault that hits one request in ten has
+// then shown with a probability of 99.9 %.
+constexpr double kRequestsThatProveRelease = 65;
+// A suspicion that has not led to a verdict after so many requests does not speak against the release any more.
+constexpr double kRequestsThatOutlastSuspicion = 300;
+// A later node only has to show that it is not broken itself.
+constexpr double kRequestsThatProveNode = 20;
+// What is usual is mostly taken from the last half minute, so that an earlier outage is soon forgotten.
+constexpr double kWeightOfEarlierUsual = 0.97;
+// If nearly all test requests fail, it cannot be the fault of some nodes.
+constexpr double kNearlyAll = 0.9;
+// The nodes notice the failure of a shared service, or its recovery, within the first of these times. A node waits for
+// at most the second one while it is out.
+constexpr absl::Duration kTimeForAllNodesToNotice = absl::Seconds(3);
+constexpr absl::Duration kLongestOutageWhileOut = absl::Seconds(30);
 
-bool IsAnyNodeOut(const Operation& operation) {
-  return absl::c_any_of(operation.UnderWay(),
-                        [](const NodeVisit* run) { return run->step >= v1::NODE_STEP_DRAIN && !HasReturned(*run); });
-}
-
-bool IsInLatestGroup(const Operation& operation, const std::string& node) {
-  const NodeVisit* const run = FindBy(operation.visits, &NodeVisit::node, node);
-  return run != nullptr && run->Group() == operation.visits.back().Group();
-}
-
-// A restart or a patch night brings no release that could lack a page, but it does end sessions.
-bool FailsOn4xx(const Operation& operation, const std::string& name, const ClusterView& view) {
-  const v1::ResourceDescription* const resource = FindResource(view, name);
-  if (resource != nullptr && absl::c_linear_search(resource->report_only(), "4xx")) return false;
-  return operation.policy.changes_release() || operation.spec.budget().has_client_errors();
-}
-
-struct NodeGroup {
-  RealTraffic traffic;
-  int serving = 0;
-
-  void Add(const NodeTraffic& node) {
-    traffic.Add(node.real);
-    if (!node.is_down) ++serving;
+PerSignal<SignalUse> UsesOfSignals(const Operation& operation, const v1::ResourceDescription* resource) {
+  const v1::TrafficBudget& budget = operation.spec.budget();
+  PerSignal<SignalUse> uses;
+  for (const CountedSignal& signal : kCountedSignals) {
+    const bool is_exempt = resource != nullptr && absl::c_linear_search(resource->report_only(), signal.status_class);
+    // A restart or a patch night brings no release that could lack a page, but it does end sessions.
+    const bool only_loses_sessions = !operation.policy.changes_release() && !budget.has_client_errors();
+    const bool is_reported = signal.ShowsLostSessions() && (is_exempt || only_loses_sessions);
+    uses[signal.kind] = is_reported ? SignalUse::kReported : SignalUse::kJudged;
   }
-};
+  // An operator's budget for failed test requests replaces their comparison.
+  if (budget.has_failed_requests()) uses[CountedSignal::kTestFailures] = SignalUse::kIgnored;
+  if (budget.slower_percent() == 0) uses[CountedSignal::kSlowAnswers] = SignalUse::kIgnored;
+  return uses;
+}
 
-v1::RealTrafficReport ReportWithoutCounts(const std::string& node) {
-  v1::RealTrafficReport report;
-  report.set_node(node);
-  report.set_verdict(v1::RealTrafficReport::VERDICT_NOT_JUDGED);
-  report.set_reason(
-      "no load balancer reported response counts; load-balancers.md lists the load balancers that support this");
-  return report;
+bool AwaitsRepairs(const Operation& operation) { return IncludesRepairs(operation) && !AreRepairsOver(operation); }
+
+// Returns the node's failed health check, or null if it passes or nothing is known.
+const v1::HttpFact* FailedHealthCheck(const ClusterView& view, const v1::ResourceDescription& resource,
+                                      const std::string& node) {
+  const HostView* const host = ConnectedNode(view, node);
+  return host != nullptr && HttpHealthy(*host, resource) == v1::ANSWER_NO ? HttpOf(*host, resource) : nullptr;
+}
+
+std::string DescribeFailedCheck(const v1::HttpFact* check) {
+  if (check == nullptr) return "";
+  return check->error().empty() ? absl::StrCat("status ", check->status()) : check->error();
+}
+
+RequestCost FailuresOfBothKinds(const RequestCounts& counts) {
+  return {counts.requests + counts.test_requests, counts.status_5xx + counts.test_failures};
+}
+
+bool DoNearlyAllTestsFail(const TrafficInterval& interval) {
+  return interval.test_requests >= 3 && interval.test_failures >= kNearlyAll * interval.test_requests;
+}
+
+double UnplacedTestFailures(const TrafficInterval& interval) {
+  double unplaced = interval.test_failures;
+  for (const auto& [name, node] : interval.nodes) unplaced -= node.counts.test_failures;
+  return std::max(0.0, unplaced);
 }
 
 }  // namespace
 
+void ApplicationTrafficWatch::NodeGroup::Add(const NodeTraffic& node) {
+  sum.counts.Add(node.counts);
+  sum.requests_at_most += node.requests_at_most;
+  most_open = std::max(most_open, node.open_requests);
+  if (!node.is_down) ++serving;
+}
+
 void ApplicationTrafficWatch::Update(const Operation& operation, const ClusterView& view, const TrafficView& probe,
                                      absl::Time now) {
   began_at_ = std::min(began_at_, now);
-  AddReturnedNodes(operation, view);
-  const std::optional<TrafficInterval> interval = meter_.Read(view, resource_, probe, now);
-  if (interval.has_value() && !operation.is_stopped()) Count(operation, *interval);
-}
-
-std::vector<v1::RealTrafficReport> ApplicationTrafficWatch::Reports(const ClusterView& view) const {
-  const bool has_counts = counted_for_ > absl::ZeroDuration() || !ServersWithStatuses(view, resource_).empty();
-  std::vector<v1::RealTrafficReport> reports;
-  reports.reserve(comparisons_.size());
-  for (const NodeComparison& comparison : comparisons_) {
-    reports.push_back(has_counts ? comparison.Report() : ReportWithoutCounts(comparison.node()));
+  if (operation.is_stopped()) return;
+  roles_ = RolesOfNodes(operation, view, resource_);
+  uses_ = UsesOfSignals(operation, FindResource(view, resource_));
+  AddReturnedNodes(operation);
+  if (AwaitsRepairs(operation)) {
+    // Broken nodes are what the operation is about to cure, so their failures hold nothing up.
+    site_condition_ = {};
+    failing_peers_excused_until_ = absl::InfinitePast();
+  } else {
+    CompareHealth(operation, view, now);
   }
-  return reports;
-}
-
-bool ApplicationTrafficWatch::IsUpdated(const std::string& node) const {
-  return FindBy(comparisons_, &NodeComparison::node, node) != nullptr;
-}
-
-void ApplicationTrafficWatch::AddReturnedNodes(const Operation& operation, const ClusterView& view) {
-  for (const NodeVisit& run : operation.visits) {
-    // A patch night also covers nodes without an instance, which never get clients.
-    const bool has_instance =
-        resource_ == operation.spec.resource()
-            ? absl::c_linear_search(operation.instance_nodes, run.node) || run.HasReached(v1::NODE_STEP_HTTP_READY)
-            : run.Other(resource_).HasReached(v1::NODE_STEP_HTTP_READY);
-    if (!HasReturned(run) || !has_instance || IsUpdated(run.node)) continue;
-    // An allowance for lost sessions could hide missing pages, so an earlier node has to speak for the release.
-    const bool is_release_trusted =
-        !comparisons_.empty() && comparisons_.front().HasEnoughRequests() &&
-        absl::c_none_of(comparisons_, [](const NodeComparison& earlier) { return earlier.IsDoubtful(); });
-    const TrafficBeforeUpdate before = {
-        .node = before_[run.node],
-        .site = site_,
-        .site_while_out = is_release_trusted ? site_while_out_[run.node] : RealTraffic(),
-        .slowness = std::max(1.0, slowness_[run.node]),
-        .is_lost = run.Entered(v1::NODE_STEP_LB_READY) < began_at_};
-    comparisons_.emplace_back(run.node, operation.spec.budget(), before, FailsOn4xx(operation, resource_, view));
+  std::vector<std::string> nodes;
+  for (const auto& [node, role] : roles_) nodes.push_back(node);
+  std::optional<TrafficInterval> interval = meter_.Read(view, resource_, nodes, probe, now);
+  if (!interval.has_value()) return;
+  // Requests to a guessed address that has never worked say nothing about the application.
+  const bool is_url_doubtful =
+      TrafficOf(view.description, resource_).is_guessed && site_.test_requests <= site_.test_failures;
+  if (is_url_doubtful && interval->test_failures > 0) {
+    interval->test_requests = interval->test_failures = interval->test_timeouts = 0;
+    for (auto& [name, node] : interval->nodes) node.counts.test_requests = node.counts.test_failures = 0;
   }
+  if (interval->has_real_counts && counted_for_ == absl::ZeroDuration()) NoteFirstCounts(*interval, view);
+  Count(operation, *std::move(interval), now);
+}
+
+void ApplicationTrafficWatch::AddReturnedNodes(const Operation& operation) {
+  for (const NodeRun& run : operation.visits) {
+    const auto role = roles_.find(run.node);
+    if (role == roles_.end() || role->second != NodeRole::kUpdated) continue;
+    if (FindBy(comparisons_, &NodeComparison::node, run.node) != nullptr) continue;
+    TrafficBeforeUpdate before = PastOf(run.node);
+    before.is_lost = run.Entered(v1::NODE_STEP_LB_READY) < began_at_;
+    comparisons_.emplace_back(run.node, operation.spec.budget(), uses_, before);
+    if (release_.has_value()) continue;
+    // Response times stay with the single nodes, each of which warms up in its own time.
+    v1::TrafficBudget budget = operation.spec.budget();
+    budget.set_slower_percent(0);
+    PerSignal<SignalUse> uses = uses_;
+    uses[CountedSignal::kSlowAnswers] = SignalUse::kIgnored;
+    release_.emplace("the new release", budget, uses,
+                     TrafficBeforeUpdate{.site = site_, .usual = before.usual, .is_lost = before.is_lost});
+  }
+}
+
+TrafficBeforeUpdate ApplicationTrafficWatch::PastOf(const std::string& node) {
+  const NodePast& past = past_by_node_[node];
+  TrafficBeforeUpdate before = {.node = past.counts, .node_time = past.time, .site = site_, .slowness = past.slowness};
+  for (const CountedSignal& signal : kCountedSignals) {
+    before.usual[signal.kind] = recent_usual_[signal.kind];
+    if (!signal.ShowsLostSessions()) continue;
+    const CountedSignal& general = kCountedSignals[signal.General()];
+    const bool were_seen = WereSessionsLost(general);
+    before.lost_sessions[signal.kind] = {
+        past.lost_sessions[general.kind].PerSecond(general.Of(site_at_rest_).PerRequest()), were_seen};
+    if (were_seen) before.usual[signal.kind] = signal.Of(site_at_rest_);
+  }
+  return before;
+}
+
+bool ApplicationTrafficWatch::WereSessionsLost(const CountedSignal& signal) const {
+  return absl::c_any_of(past_by_node_, [&](const auto& entry) {
+    return entry.second.lost_sessions[signal.kind].WereSessionsLost(signal.Of(site_at_rest_).PerRequest());
+  });
+}
+
+// The subtraction of the test traffic leaves a few bound requests even on a site without affinity.
+bool ApplicationTrafficWatch::HasSessions() const {
+  return site_.bound_requests > most_test_requests_ / 5 ||
+         WereSessionsLost(kCountedSignals[CountedSignal::kClientErrors]) ||
+         WereSessionsLost(kCountedSignals[CountedSignal::kRedirects]);
+}
+
+void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const ClusterView& view, absl::Time now) {
+  const v1::ResourceDescription* const resource = FindResource(view, resource_);
+  if (resource == nullptr || !operation.planned) return;
+  std::vector<std::string> failing;
+  int in_rotation = 0;
+  int old_nodes = 0;
+  bool does_old_node_fail = false;
+  bool do_all_failing_answer = true;
+  bool is_out_node_healthy = false;
+  for (const auto& [node, role] : roles_) {
+    const v1::HttpFact* const failed = FailedHealthCheck(view, *resource, node);
+    if (role == NodeRole::kOut) {
+      const HostView* const host = ConnectedNode(view, node);
+      is_out_node_healthy = is_out_node_healthy || (host != nullptr && HttpHealthy(*host, *resource) == v1::ANSWER_YES);
+      continue;
+    }
+    ++in_rotation;
+    old_nodes += role == NodeRole::kOld ? 1 : 0;
+    if (failed == nullptr) continue;
+    failing.push_back(node);
+    does_old_node_fail = does_old_node_fail || role == NodeRole::kOld;
+    do_all_failing_answer = do_all_failing_answer && failed->status() != 0;
+  }
+  const bool do_references_fail = old_nodes > 0 ? does_old_node_fail : std::ssize(failing) == in_rotation;
+  const bool is_majority = do_references_fail && std::ssize(failing) * 2 > in_rotation;
+  site_condition_.AddFailingMajority(is_majority ? failing : std::vector<std::string>(), now);
+  for (NodeComparison& comparison : comparisons_) {
+    const HostView* const host = ConnectedNode(view, comparison.node());
+    // A unit that has stopped is Pacemaker's business, which the engine's other checks follow.
+    const bool is_running = host != nullptr && UnitActive(*host, *resource) == v1::ANSWER_YES;
+    comparison.AddHealth(is_running ? DescribeFailedCheck(FailedHealthCheck(view, *resource, comparison.node())) : "",
+                         do_references_fail || site_condition_.problem().has_value(), now);
+  }
+
+  const bool do_pages_fail = !failing.empty() && do_all_failing_answer;
+  health_pages_fail_since_ = do_pages_fail ? std::min(health_pages_fail_since_, now) : absl::InfiniteFuture();
+  // A node that is out and still healthy may be the last server, and has to return at once.
+  if (site_condition_.problem().has_value() && !is_out_node_healthy) all_nodes_failed_at_ = now;
+  const absl::Time noticed_by = std::max(health_pages_fail_since_, all_nodes_failed_at_) + kTimeForAllNodesToNotice;
+  failing_peers_excused_until_ =
+      do_pages_fail ? std::min(noticed_by, health_pages_fail_since_ + kLongestOutageWhileOut) : absl::InfinitePast();
 }
 
 // HAProxy's averages in the first interval are mostly of real requests, because the probe has hardly begun.
-void ApplicationTrafficWatch::NoteSlowness(const TrafficInterval& interval) {
+void ApplicationTrafficWatch::NoteFirstCounts(const TrafficInterval& interval, const ClusterView& view) {
   for (const auto& [name, node] : interval.nodes) {
     RequestCost others;
     for (const auto& [other_name, other] : interval.nodes) {
       if (other_name != name && other.average_ms > 0) others.Add({1, other.average_ms});
     }
-    if (others.requests > 0) slowness_[name] = node.average_ms / others.PerRequest();
+    if (others.requests <= 0 || !comparisons_.empty()) continue;
+    past_by_node_[name].slowness = std::max(1.0, node.average_ms / others.PerRequest());
+  }
+  for (const ServerRef& server : ServersWithStatuses(view, resource_)) {
+    const v1::ClientCount& now = server.fact->clients();
+    const v1::ClientCount& earlier = server.fact->clients_before();
+    if (!earlier.has_status_4xx() || now.requests() < earlier.requests()) continue;
+    site_at_rest_.Add({.requests = static_cast<double>(now.requests() - earlier.requests()),
+                       .status_3xx = static_cast<double>(now.status_3xx() - earlier.status_3xx()),
+                       .status_4xx = static_cast<double>(now.status_4xx() - earlier.status_4xx())});
   }
 }
 
-void ApplicationTrafficWatch::Count(const Operation& operation, const TrafficInterval& interval) {
-  if (counted_for_ == absl::ZeroDuration() && comparisons_.empty()) NoteSlowness(interval);
-  counted_for_ += interval.length;
-  most_probe_requests_ = std::max(most_probe_requests_, interval.probe_requests);
+void ApplicationTrafficWatch::Count(const Operation& operation, TrafficInterval interval, absl::Time now) {
+  compared_until_ = now;
+  const double unplaced_at_first = UnplacedTestFailures(interval);
+  const double unplaced = ChargeUnplacedFailures(operation, &interval);
+  const Groups groups = GroupsOf(interval);
+  if (interval.has_real_counts) {
+    counted_for_ += interval.length;
+    real_requests_ += groups.site.requests;
+    most_test_requests_ = std::max(most_test_requests_, interval.test_requests);
+  }
+  if (!AwaitsRepairs(operation)) AssessSite(operation, interval, groups, unplaced, now);
 
-  RealTraffic site;
-  NodeGroup old_nodes;
-  for (const auto& [name, node] : interval.nodes) {
-    // The errors of a disabled node are those of connections that its stop has cut.
-    const RealTraffic real = node.is_disabled ? RealTraffic{.requests = node.real.requests} : node.real;
-    site.Add(real);
-    if (IsUpdated(name)) continue;
-    before_[name].Add(real);
-    if (!node.is_disabled) old_nodes.Add(node);
-  }
-  site_.Add(site);
-  for (const auto& [name, node] : interval.nodes) {
-    if (node.is_disabled) site_while_out_[name].Add(site);
-  }
-  const bool is_any_out = IsAnyNodeOut(operation);
-  if (comparisons_.empty()) {
-    site_with_old_release_.Add(site);
-  } else if (!is_any_out && old_nodes.serving > 0) {
-    site_with_both_releases_.Add(site);
-    old_nodes_beside_new_.Add(old_nodes.traffic);
-  }
+  const bool is_ordinary = !site_condition_.problem().has_value() && !AwaitsRepairs(operation);
+  const bool is_mostly_real = interval.has_real_counts && interval.test_requests <= 2 * TestRateBesideClients();
+  CompareNodes(operation, interval, groups,
+               {.length = interval.length,
+                .site = groups.site,
+                .has_real_counts = interval.has_real_counts,
+                .has_details = interval.has_details,
+                .has_3xx = interval.has_3xx,
+                .is_ordinary = is_ordinary && unplaced == unplaced_at_first,
+                .is_mostly_real = is_mostly_real});
+  if (is_ordinary) RememberPast(interval, groups, is_mostly_real);
+  const bool is_suspect = absl::c_any_of(comparisons_, std::mem_fn(&NodeComparison::IsSuspect)) &&
+                          RequestsOfRelease() < kRequestsThatOutlastSuspicion;
+  is_release_proven_ = is_release_proven_ || (HasReleaseHadEnoughRequests() && !is_suspect);
+}
 
-  using Peers = ComparedInterval::Peers;
-  const bool may_use_past =
-      compared_intervals_ < kIntervalsAgainstPast && site_with_old_release_.requests >= kFewestRealRequests;
-  const Peers kind = old_nodes.serving > 0 ? Peers::kOldNodes : may_use_past ? Peers::kPast : Peers::kUpdatedNodes;
-  bool was_compared = false;
+// Without cookies or counters, the node of a failed test request is unknown. Such failures are charged to the updated
+// nodes if these get enough of the requests to explain them. Returns how many are left.
+double ApplicationTrafficWatch::ChargeUnplacedFailures(const Operation& operation, TrafficInterval* interval) {
+  const double unplaced = UnplacedTestFailures(*interval);
+  // Enough of the earlier intervals is kept to see a part even at a rate of one request per second.
+  const double weight = interval->test_requests >= kRequestsThatProveNode / 2 ? 0 : 0.7;
+  recent_tests_ = {weight * recent_tests_.requests + interval->test_requests, weight * recent_tests_.cost + unplaced};
+  std::vector<NodeTraffic*> in_rotation;
+  std::vector<NodeTraffic*> updated;
+  double placed_requests = 0;
+  for (auto& [name, node] : interval->nodes) {
+    placed_requests += node.counts.test_requests;
+    if (RoleOf(name, node) != NodeRole::kOut) in_rotation.push_back(&node);
+    if (RoleOf(name, node) == NodeRole::kUpdated) updated.push_back(&node);
+  }
+  const double spread = std::max(0.0, interval->test_requests - placed_requests - unplaced);
+  for (NodeTraffic* const node : in_rotation) node->counts.test_requests += spread / std::ssize(in_rotation);
+  const bool has_other_cause = IsAnyNodeLeaving(operation, compared_until_) || AwaitsRepairs(operation);
+  if (unplaced <= 0 || updated.empty() || has_other_cause) return unplaced;
+  const double explicable = std::min(kNearlyAll, 2.0 * std::ssize(updated) / std::ssize(in_rotation));
+  if (recent_tests_.PerRequest() > explicable || DoNearlyAllTestsFail(*interval)) return unplaced;
+  // The nodes that were updated earlier have been seen to work.
+  NodeTraffic* const latest = &interval->nodes.at(comparisons_.back().node());
+  latest->counts.test_requests += unplaced;
+  latest->counts.test_failures += unplaced;
+  return 0;
+}
+
+ApplicationTrafficWatch::Groups ApplicationTrafficWatch::GroupsOf(const TrafficInterval& interval) const {
+  Groups groups;
+  for (const auto& [name, node] : interval.nodes) {
+    const NodeRole role = RoleOf(name, node);
+    (role == NodeRole::kOld   ? groups.old_nodes
+     : role == NodeRole::kOut ? groups.out_nodes
+                              : groups.updated_nodes)
+        .Add(node);
+    // The errors of a node that is out are those of connections that its stop has cut.
+    groups.site.Add(role == NodeRole::kOut ? RequestCounts{.requests = node.counts.requests} : node.counts);
+  }
+  return groups;
+}
+
+void ApplicationTrafficWatch::AssessSite(const Operation& operation, const TrafficInterval& interval,
+                                         const Groups& groups, double unplaced, absl::Time now) {
+  RequestCounts references = groups.old_nodes.sum.counts;
+  RequestCost updated = FailuresOfBothKinds(groups.updated_nodes.sum.counts);
+  if (groups.old_nodes.serving == 0 && !comparisons_.empty()) {
+    // The node that fails least speaks for the site. If the release has not been seen to work, the release may be the
+    // cause instead.
+    std::optional<RequestCounts> best;
+    for (const auto& [name, node] : interval.nodes) {
+      if (RoleOf(name, node) != NodeRole::kUpdated || FailuresOfBothKinds(node.counts).requests < 1) continue;
+      if (!best || FailuresOfBothKinds(node.counts).PerRequest() < FailuresOfBothKinds(*best).PerRequest()) {
+        best = node.counts;
+      }
+    }
+    references = is_release_proven_ ? best.value_or(RequestCounts()) : RequestCounts();
+  }
+  // A node that leaves takes its clients' requests with it. It does not make them time out, or make all of them fail.
+  const double not_in_rotation = unplaced + groups.out_nodes.sum.counts.test_failures;
+  const bool may_be_absence = IsAnyNodeLeaving(operation, now) && !DoNearlyAllTestsFail(interval);
+  const double of_absence = may_be_absence ? std::max(0.0, not_in_rotation - interval.test_timeouts) : 0;
+  const double of_site = not_in_rotation - of_absence;
+
+  const bool judges_tests = uses_[CountedSignal::kTestFailures] == SignalUse::kJudged;
+  site_condition_.Add(
+      {.errors = {references.requests, references.status_5xx},
+       .test_failures = judges_tests
+                            ? RequestCost{references.test_requests + of_site, references.test_failures + of_site}
+                            : RequestCost(),
+       .test_timeouts = interval.test_timeouts,
+       .updated_nodes = {updated.requests, updated.cost + of_site},
+       .is_before_change = operation.visits.empty() || operation.visits.front().step < v1::NODE_STEP_DRAIN},
+      now);
+  absence_cost_.Add(of_absence, groups.out_nodes.sum.counts.status_5xx, site_condition_.problem().has_value(), now);
+}
+
+void ApplicationTrafficWatch::RememberPast(const TrafficInterval& interval, const Groups& groups, bool is_mostly_real) {
+  site_.Add(groups.site);
+  for (const CountedSignal& signal : kCountedSignals) {
+    RequestCost& usual = recent_usual_[signal.kind];
+    usual = {kWeightOfEarlierUsual * usual.requests, kWeightOfEarlierUsual * usual.cost};
+    usual.Add(signal.Of(groups.site));
+  }
+  if (comparisons_.empty()) site_with_old_release_.Add(groups.site);
+  bool is_any_out = false;
+  for (const auto& [name, node] : interval.nodes) {
+    NodePast& past = past_by_node_[name];
+    const NodeRole role = RoleOf(name, node);
+    if (role == NodeRole::kOld) past.counts.Add(node.counts);
+    if (role != NodeRole::kUpdated) past.time.Add(node.counts, /*nodes=*/1, is_mostly_real && role == NodeRole::kOld);
+    if (role != NodeRole::kOut || !interval.has_real_counts) continue;
+    is_any_out = true;
+    for (const CountedSignal& signal : kCountedSignals) {
+      if (signal.ShowsLostSessions()) {
+        past.lost_sessions[signal.kind].AddIntervalWhileOut(signal.Of(groups.site), interval.length);
+      }
+    }
+  }
+  if (!is_any_out && comparisons_.empty()) site_at_rest_.Add(groups.site);
+}
+
+void ApplicationTrafficWatch::CompareNodes(const Operation& operation, const TrafficInterval& interval,
+                                           const Groups& groups, const ComparedInterval& common) {
+  const RequestCost past = FailuresOfBothKinds(site_with_old_release_);
+  // Errors that begin on all nodes after the release has been seen to work are more likely a database's.
+  const bool may_use_past = !is_release_proven_ && past.requests >= kFewestRealRequests;
+  const Peers kind = groups.old_nodes.serving > 0 ? Peers::kOldNodes
+                     : may_use_past               ? Peers::kPast
+                                                  : Peers::kUpdatedNodes;
+  const bool is_any_out = absl::c_any_of(roles_, [](const auto& node) { return node.second == NodeRole::kOut; });
+  RequestCounts of_release;
   for (NodeComparison& comparison : comparisons_) {
     const auto own = interval.nodes.find(comparison.node());
     if (own == interval.nodes.end() || own->second.is_disabled) continue;
-    NodeGroup peers = kind == Peers::kOldNodes ? old_nodes : NodeGroup();
+    NodeGroup peers = kind == Peers::kOldNodes ? groups.old_nodes : NodeGroup();
     for (const auto& [name, node] : interval.nodes) {
-      if (kind == Peers::kUpdatedNodes && name != own->first && !node.is_disabled) peers.Add(node);
+      if (kind == Peers::kUpdatedNodes && name != own->first && RoleOf(name, node) != NodeRole::kOut) peers.Add(node);
     }
+    ComparedInterval compared = common;
+    compared.node = own->second;
+    compared.kind = kind;
+    compared.peers = peers.sum.counts;
+    compared.peer_count = peers.serving;
+    compared.most_open_on_a_peer = peers.most_open;
     // The clients of a node that is out are spread evenly, with the errors of their lost sessions.
-    const double least_share = is_any_out && kind != Peers::kPast ? 1.0 / (1 + peers.serving) : 0;
+    compared.least_share = is_any_out && kind != Peers::kPast ? 1.0 / (1 + peers.serving) : 0;
     // Open pages that poll with a lost session gather on the nodes that were updated first. Among nodes with the same
     // release, their 4xx would look like a fault of those nodes.
-    const bool judges_4xx = kind != Peers::kUpdatedNodes || IsInLatestGroup(operation, comparison.node());
-    comparison.Add(
-        {interval.length, own->second, kind, peers.traffic, site, least_share, interval.has_details, judges_4xx});
-    was_compared = was_compared || own->second.real.requests >= 1;
+    compared.judges_lost_session_statuses = kind != Peers::kUpdatedNodes || IsInLatestGroup(operation, own->first);
+    compared.moves_sessions = is_any_out && HasSessions();
+    comparison.Add(compared);
+    of_release.Add(comparison.EvidenceOnRelease(own->second.counts));
   }
-  if (was_compared && kind != Peers::kUpdatedNodes) ++compared_intervals_;
+  if (kind == Peers::kOldNodes && release_.has_value()) CompareReleases(operation, groups, of_release, common);
 }
 
-std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const Operation& operation,
-                                                                         const ClusterView& view) const {
-  if (ServersWithStatuses(view, resource_).empty()) return std::nullopt;
+void ApplicationTrafficWatch::CompareReleases(const Operation& operation, const Groups& groups,
+                                              const RequestCounts& evidence, ComparedInterval common) {
+  common.node = {.counts = evidence, .requests_at_most = groups.updated_nodes.sum.requests_at_most};
+  common.peers = groups.old_nodes.sum.counts;
+  const int serving = groups.updated_nodes.serving + groups.old_nodes.serving;
+  common.least_share = static_cast<double>(groups.updated_nodes.serving) / serving;
+  // Lost sessions gather on the updated nodes, so these statuses can only be added up where no client has a session.
+  common.judges_lost_session_statuses = !HasSessions();
+  release_->Add(common);
+  NodeComparison& latest = comparisons_.back();
+  if (comparisons_.size() > 1 && !release_->problem().empty()) {
+    latest.DeclareWorse(v1::RESULT_CODE_BUDGET_EXCEEDED, release_->problem());
+  }
+  if (!common.has_real_counts || uses_[CountedSignal::kClientErrors] != SignalUse::kJudged) return;
+  mixed_release_errors_.Add(groups.updated_nodes.sum.counts, common.peers, site_with_old_release_);
+  const std::string mixed = mixed_release_errors_.Problem(operation.spec.budget().client_errors());
+  if (!mixed.empty()) latest.DeclareWorse(v1::RESULT_CODE_BUDGET_EXCEEDED, mixed);
+}
+
+NodeRole ApplicationTrafficWatch::RoleOf(const std::string& name, const NodeTraffic& node) const {
+  const auto role = roles_.find(name);
+  return node.is_disabled || role == roles_.end() ? NodeRole::kOut : role->second;
+}
+
+std::vector<v1::RealTrafficReport> ApplicationTrafficWatch::Reports(const ClusterView& view) const {
+  const bool has_counts = counted_for_ > absl::ZeroDuration() || !ServersWithStatuses(view, resource_).empty();
+  std::vector<v1::RealTrafficReport> reports;
   for (const NodeComparison& comparison : comparisons_) {
-    const bool is_latest = IsInLatestGroup(operation, comparison.node());
-    if (is_latest ? comparison.IsSuspect() : comparison.IsDoubtful()) {
-      return AwaitedRealTraffic{.node = comparison.node(), .is_suspect = true};
-    }
-    const bool is_first = is_latest && IsInLatestGroup(operation, comparisons_.front().node());
-    if (is_first && !comparison.HasEnoughRequests() && HasSiteEnoughTraffic() &&
-        comparison.MayBeJudgedWithin(kLongerForRealTraffic)) {
-      return AwaitedRealTraffic{
-          .node = comparison.node(), .requests = comparison.Requests(), .needed = comparison.RequestsNeeded()};
+    v1::RealTrafficReport& report = reports.emplace_back(comparison.Report());
+    if (report.verdict() == v1::RealTrafficReport::VERDICT_WORSE) continue;
+    if (const std::optional<SiteProblem>& problem = site_condition_.problem()) {
+      report.set_verdict(v1::RealTrafficReport::VERDICT_SITE_PROBLEM);
+      report.set_reason(absl::StrCat("the entire site has a problem: ", problem->symptom));
+    } else if (!has_counts) {
+      report.set_reason(
+          "no load balancer reported response counts; load-balancers.md lists the load balancers that support this");
     }
   }
-  return std::nullopt;
+  return reports;
 }
 
-bool ApplicationTrafficWatch::HasSiteEnoughTraffic() const {
-  if (counted_for_ == absl::ZeroDuration()) return false;
+std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const Operation& operation) const {
+  const bool bakes = FromProto(operation.spec.rollout().bake()) > absl::ZeroDuration();
+  for (const NodeComparison& comparison : comparisons_) {
+    const std::string& node = comparison.node();
+    const bool is_latest = IsInLatestGroup(operation, node);
+    if (bakes && comparison.FailsHealthCheck()) {
+      return AwaitedRealTraffic{node, "its failing health check, to see whether the other nodes fail too"};
+    }
+    if (bakes && (is_latest ? comparison.IsSuspect() : comparison.IsDoubtful())) {
+      return AwaitedRealTraffic{node, "its responses, to see whether a difference from the other nodes is chance"};
+    }
+    if (!is_latest) continue;
+    if (comparison.IsSlow()) {
+      return AwaitedRealTraffic{
+          .node = node, .what = "its response time, as it may still be warming up", .longest = kLongestWarmUp};
+    }
+    if (comparison.LacksTestAnswers() && !HasEnoughRealTraffic()) {
+      return AwaitedRealTraffic{node, "test traffic", static_cast<uint64_t>(comparison.after().test_answers),
+                                static_cast<uint64_t>(kFewestTimedAnswers), kLongerForAnswers};
+    }
+  }
+  if (!bakes || comparisons_.empty() || !HasEnoughRealTraffic() || HasReleaseHadEnoughRequests()) return std::nullopt;
+  const NodeComparison& latest = comparisons_.back();
+  const double missing = kFewestRealRequests - RequestsOfRelease();
+  if (!latest.MayGetRequestsWithin(missing / std::ssize(comparisons_), kLongerForRealTraffic)) return std::nullopt;
+  return AwaitedRealTraffic{.node = latest.node(),
+                            .requests = static_cast<uint64_t>(std::min(RequestsOfRelease(), kRequestsThatProveRelease)),
+                            .needed = static_cast<uint64_t>(kRequestsThatProveRelease)};
+}
+
+bool ApplicationTrafficWatch::AreLatestNodesProven(const Operation& operation) const {
+  const bool has_clients = HasEnoughRealTraffic();
+  return is_release_proven_ && absl::c_all_of(comparisons_, [&](const NodeComparison& comparison) {
+           const double requests = has_clients ? comparison.ProvenRequests() : comparison.after().test_requests;
+           return !IsInLatestGroup(operation, comparison.node()) || requests >= kRequestsThatProveNode;
+         });
+}
+
+uint32_t ApplicationTrafficWatch::TestRateBesideClients() const {
+  return HasEnoughRealTraffic() ? static_cast<uint32_t>(std::ceil(std::max(5.0, RealRequestsPerSecond() / 2))) : 0;
+}
+
+CostOfAbsence ApplicationTrafficWatch::Cost(const Operation& operation) const {
+  double cut_connections = 0;
+  for (const NodeRun& run : operation.visits) cut_connections += run.open_connections;
+  return absence_cost_.Cost(cut_connections);
+}
+
+double ApplicationTrafficWatch::RealRequestsPerSecond() const {
+  if (counted_for_ == absl::ZeroDuration()) return 0;
   // Up to about half an interval of the probe's requests can be mistaken for real ones.
-  const double requests = site_.requests - most_probe_requests_ / 2;
-  const auto nodes = static_cast<double>(std::max(before_.size(), comparisons_.size()));
-  return requests / nodes * absl::FDivDuration(kLongerForRealTraffic, counted_for_) >= kFewestRealRequests;
+  return std::max(0.0, real_requests_ - most_test_requests_ / 2) / absl::ToDoubleSeconds(counted_for_);
 }
 
-double ApplicationTrafficWatch::ErrorsOfCommonCause() const {
-  const auto share = [](const RealTraffic& traffic) {
-    return RequestCost{traffic.requests, traffic.status_5xx}.PerRequest();
-  };
-  const RealTraffic& site = site_with_both_releases_;
-  const double explained =
-      std::min(site.status_5xx, kErrorRules.tolerance * share(old_nodes_beside_new_) * site.requests);
-  // The errors that are usual have been subtracted already.
-  return std::max(0.0, explained - share(site_with_old_release_) * site.requests);
+// Returns true if the updated nodes can be expected to get enough real requests for a verdict within the longest wait.
+bool ApplicationTrafficWatch::HasEnoughRealTraffic() const {
+  const double updated_part = std::max<double>(1, std::ssize(comparisons_)) / std::max<double>(1, std::ssize(roles_));
+  return RealRequestsPerSecond() * updated_part * absl::ToDoubleSeconds(kLongerForRealTraffic) >= kFewestRealRequests;
+}
+
+double ApplicationTrafficWatch::RequestsOfRelease() const {
+  double requests = 0;
+  for (const NodeComparison& comparison : comparisons_) requests += comparison.ProvenRequests();
+  return requests;
+}
+
+// Returns true once the release has had enough requests, and for longer than the effects of a restart last.
+bool ApplicationTrafficWatch::HasReleaseHadEnoughRequests() const {
+  if (HasEnoughRealTraffic()) {
+    return RequestsOfRelease() >= kRequestsThatProveRelease &&
+           absl::c_any_of(comparisons_, std::mem_fn(&NodeComparison::HasSettled));
+  }
+  double successes = 0;
+  for (const NodeComparison& comparison : comparisons_) {
+    successes += comparison.after().test_requests - comparison.after().test_failures;
+  }
+  return successes >= kRequestsThatProveNode;
 }
 
 }  // namespace jettyfleet

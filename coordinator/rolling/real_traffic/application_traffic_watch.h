@@ -1,8 +1,8 @@
-// Follows one application's real traffic through a rollout, and compares each updated node with the old release.
+// Follows one application through a rollout, and compares each updated node with the others.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_APPLICATION_TRAFFIC_WATCH_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_APPLICATION_TRAFFIC_WATCH_H_
 
-#include <cstddef>
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
@@ -13,7 +13,12 @@
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/rolling/model/operation.h"
+#include "coordinator/rolling/real_traffic/absence_cost.h"
+#include "coordinator/rolling/real_traffic/lost_sessions.h"
+#include "coordinator/rolling/real_traffic/mixed_release_errors.h"
 #include "coordinator/rolling/real_traffic/node_comparison.h"
+#include "coordinator/rolling/real_traffic/node_roles.h"
+#include "coordinator/rolling/real_traffic/site_condition.h"
 #include "coordinator/rolling/real_traffic/traffic_meter.h"
 #include "proto/operation.pb.h"
 
@@ -24,46 +29,102 @@ class ApplicationTrafficWatch {
  public:
   explicit ApplicationTrafficWatch(std::string resource) : resource_(std::move(resource)) {}
 
-  // Reads the load balancers' counters, and subtracts the application's test traffic, whose counts are in `probe`.
+  // Reads the health checks and the load balancers' counters. `probe` has the counts of the application's test traffic.
   void Update(const Operation& operation, const ClusterView& view, const TrafficView& probe, absl::Time now);
 
   // Returns one report for each node that has returned, in the order of their return.
   std::vector<v1::RealTrafficReport> Reports(const ClusterView& view) const;
+  // Returns what a longer bake time would settle, or nullopt if it would not help.
+  std::optional<AwaitedRealTraffic> WhatToWaitFor(const Operation& operation) const;
+  // Returns true if the release and the nodes that were updated last have worked for enough requests.
+  bool AreLatestNodesProven(const Operation& operation) const;
+  // Returns the rate of test requests that leaves real clients' figures measurable, or 0 if there are few such clients.
+  uint32_t TestRateBesideClients() const;
+  CostOfAbsence Cost(const Operation& operation) const;
 
-  // Returns the node whose comparison needs more real requests, or nullopt if a longer bake time would not help.
-  std::optional<AwaitedRealTraffic> WhatToWaitFor(const Operation& operation, const ClusterView& view) const;
-
-  // Returns how many of real clients' errors are not the release's fault, because they occurred on old and updated
-  // nodes alike while none was out.
-  double ErrorsOfCommonCause() const;
+  const SiteCondition& site() const { return site_condition_; }
+  absl::Time compared_until() const { return compared_until_; }
+  absl::Time failing_peers_excused_until() const { return failing_peers_excused_until_; }
 
  private:
-  bool IsUpdated(const std::string& node) const;
-  void AddReturnedNodes(const Operation& operation, const ClusterView& view);
-  void NoteSlowness(const TrafficInterval& interval);
-  void Count(const Operation& operation, const TrafficInterval& interval);
-  bool HasSiteEnoughTraffic() const;
+  // Holds what is known of a node before its update.
+  struct NodePast {
+    RequestCounts counts;
+    MeanResponseTime time;
+    PerSignal<LostSessionRate> lost_sessions;
+    double slowness = 1;
+  };
+  // Holds the sum of several nodes in one interval.
+  struct NodeGroup {
+    NodeTraffic sum;
+    double most_open = 0;
+    int serving = 0;
+
+    void Add(const NodeTraffic& node);
+  };
+  struct Groups {
+    NodeGroup old_nodes;
+    NodeGroup updated_nodes;
+    NodeGroup out_nodes;
+    RequestCounts site;
+  };
+
+  void AddReturnedNodes(const Operation& operation);
+  TrafficBeforeUpdate PastOf(const std::string& node);
+  bool WereSessionsLost(const CountedSignal& signal) const;
+  bool HasSessions() const;
+  void CompareHealth(const Operation& operation, const ClusterView& view, absl::Time now);
+  void NoteFirstCounts(const TrafficInterval& interval, const ClusterView& view);
+  void Count(const Operation& operation, TrafficInterval interval, absl::Time now);
+  double ChargeUnplacedFailures(const Operation& operation, TrafficInterval* interval);
+  Groups GroupsOf(const TrafficInterval& interval) const;
+  void AssessSite(const Operation& operation, const TrafficInterval& interval, const Groups& groups, double unplaced,
+                  absl::Time now);
+  void RememberPast(const TrafficInterval& interval, const Groups& groups, bool is_mostly_real);
+  void CompareNodes(const Operation& operation, const TrafficInterval& interval, const Groups& groups,
+                    const ComparedInterval& common);
+  void CompareReleases(const Operation& operation, const Groups& groups, const RequestCounts& evidence,
+                       ComparedInterval common);
+  NodeRole RoleOf(const std::string& name, const NodeTraffic& node) const;
+  double RealRequestsPerSecond() const;
+  bool HasEnoughRealTraffic() const;
+  double RequestsOfRelease() const;
+  bool HasReleaseHadEnoughRequests() const;
 
   std::string resource_;
   TrafficMeter meter_;
   absl::Time began_at_ = absl::InfiniteFuture();
-  std::vector<NodeComparison> comparisons_;
+  absl::Time compared_until_ = absl::InfinitePast();
+  std::map<std::string, NodeRole> roles_;
+  PerSignal<SignalUse> uses_ = {};
 
-  // These describe each node before its update.
-  std::map<std::string, RealTraffic> before_;
-  std::map<std::string, RealTraffic> site_while_out_;
-  std::map<std::string, double> slowness_;
-  // These cover all intervals.
-  RealTraffic site_;
+  std::vector<NodeComparison> comparisons_;
+  // This compares all updated nodes together with the old ones, so that evidence carries over from node to node.
+  std::optional<NodeComparison> release_;
+  // The release has had enough requests at some time, and no node was suspect then.
+  bool is_release_proven_ = false;
+  MixedReleaseErrors mixed_release_errors_;
+  SiteCondition site_condition_;
+  AbsenceCostCounter absence_cost_;
+  // Some node in rotation has reported an error on its health page since this time.
+  absl::Time health_pages_fail_since_ = absl::InfiniteFuture();
+  // This is when the site last had a problem that the nodes out of rotation had too.
+  absl::Time all_nodes_failed_at_ = absl::InfinitePast();
+  absl::Time failing_peers_excused_until_ = absl::InfinitePast();
+
+  std::map<std::string, NodePast> past_by_node_;
+  // These are the site's requests while it had no problem: all of them, those before the first node's return, and those
+  // from the minutes before any node was out.
+  RequestCounts site_;
+  RequestCounts site_with_old_release_;
+  RequestCounts site_at_rest_;
+  PerSignal<RequestCost> recent_usual_ = {};
+  // These cover all intervals with counts of real clients.
+  double real_requests_ = 0;
   absl::Duration counted_for_;
-  double most_probe_requests_ = 0;
-  // In this many intervals, an updated node with real requests was compared with the old release.
-  int compared_intervals_ = 0;
-  // These are the site before the first node's return, and the site and its old nodes while both releases served and no
-  // node was out.
-  RealTraffic site_with_old_release_;
-  RealTraffic site_with_both_releases_;
-  RealTraffic old_nodes_beside_new_;
+  double most_test_requests_ = 0;
+  // Each interval counts less than the next in these failures of test requests.
+  RequestCost recent_tests_;
 };
 
 }  // namespace jettyfleet

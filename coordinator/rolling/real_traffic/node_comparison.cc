@@ -2,23 +2,36 @@
 
 #include <algorithm>
 #include <cmath>
-#include <cstdint>
 #include <utility>
-#include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "coordinator/rolling/real_traffic/traffic_meter.h"
 
 namespace jettyfleet {
 namespace {
 
 using Peers = ComparedInterval::Peers;
 
-// Clients whose sessions the restart has lost get 401 or 403 for a moment, so 4xx have to outlast so many intervals.
-constexpr int kIntervalsOfLostSessions = 10;
-// The first node is watched for so many requests, and for twice as many if errors are usual at the site.
-constexpr double kEnoughRealRequests = 100;
-constexpr double kUsualErrorShare = 0.01;
+// For so many intervals with requests, a node may still compile pages and turn away clients whose sessions it has lost.
+constexpr int kIntervalsToSettle = 10;
+// One more slow response may be the first request for a rare page, so two are needed after that.
+constexpr int kSlowAnswersAfterSettling = 2;
+// Idle clients with a session are expected for this long after the node's return.
+constexpr absl::Duration kLongestIdleSession = absl::Minutes(30);
+// If no lost session showed while the node was out, at most this part of its bound requests is taken to find one.
+constexpr double kPartOfUnseenLosses = 0.02;
+// The recent number of bound requests in an interval can be too low by this much.
+constexpr double kSpreadOfBoundRequests = 0.1;
+// Idle clients can explain so many bound requests a second without having been noticed while the node was out. At least
+// this part of their requests is the first after the restart.
+constexpr double kMostRequestsOfIdleClients = 1;
+constexpr double kPartOfFirstRequests = 0.3;
+// The subtraction of the test traffic can move so many requests to a neighbouring interval.
+constexpr double kMostCarriedRequests = 2;
+// Nodes notice the failure of a shared service, and its end, a few seconds apart.
+constexpr absl::Duration kUnhealthyAlone = absl::Seconds(5);
 // A returned node's share of the requests is not known before this time.
 constexpr absl::Duration kTimeToGetClients = absl::Seconds(20);
 constexpr double kWeightOfEarlierIntervals = 0.9;
@@ -27,55 +40,44 @@ constexpr double kPeersOfThePast = 2;
 
 uint64_t Rounded(double count) { return static_cast<uint64_t>(std::llround(std::max(0.0, count))); }
 
-RequestCost CostOf(const RealTraffic& traffic, double RealTraffic::*cost) { return {traffic.requests, traffic.*cost}; }
-
-// A client learns that its session is lost with its next request, which may come minutes after the node's return. The
-// time in which the node was out shows how many 4xx such clients get.
-RequestCost Usual4xx(const TrafficBeforeUpdate& before) {
-  const RealTraffic& out = before.site_while_out;
-  const double share_while_out = out.status_4xx / std::max(kFewestRealRequests, out.requests);
-  return {before.site.requests, std::max(before.site.status_4xx, share_while_out * before.site.requests)};
-}
-
-// A node that clearly had more errors than the others before its update may go on having them.
-SequentialComparison CompareErrors(const TrafficBeforeUpdate& before, double RealTraffic::*errors,
-                                   const RequestCost& usual) {
-  const RequestCost own = CostOf(before.node, errors);
-  const RequestCost site = CostOf(before.site, errors);
+// Returns how many times the errors of the other nodes this one has clearly had before its update, and at least 1.
+double EarlierRatio(const CountedSignal& signal, const TrafficBeforeUpdate& before) {
+  const RequestCost own = signal.Of(before.node);
+  const RequestCost site = signal.Of(before.site);
   const RequestCost own_at_least = {std::max(own.requests, own.cost), own.cost - 2 * std::sqrt(own.cost)};
   const RequestCost others_at_most = {std::max(1.0, site.requests - own.requests),
                                       std::max(0.0, site.cost - own.cost) + 1};
-  SequentialComparison::Rules rules = kErrorRules;
-  rules.tolerance *= std::max(1.0, own_at_least.PerRequest() / others_at_most.PerRequest());
-  return {rules, usual};
+  return std::max(1.0, own_at_least.PerRequest() / others_at_most.PerRequest());
 }
 
-// Returns what `requests` would have cost in the past, with an allowance of one standard deviation.
-RealTraffic TrafficLikePast(const RealTraffic& past, double requests) {
-  const auto errors = [&](double count) {
-    return std::max(0.0, requests) * (count + std::sqrt(count)) / std::max(1.0, past.requests);
-  };
-  return {.requests = requests, .status_4xx = errors(past.status_4xx), .status_5xx = errors(past.status_5xx)};
+double SlownessInTests(const TrafficBeforeUpdate& before) {
+  const RequestCost own = {before.node.test_answers, before.node.test_time_ms};
+  const RequestCost others = {before.site.test_answers - own.requests, before.site.test_time_ms - own.cost};
+  if (std::min(own.requests, others.requests) < kFewestTimedAnswers || others.cost <= 0) return before.slowness;
+  return std::max(before.slowness, own.PerRequest() / others.PerRequest());
 }
 
-uint64_t RequestsOf(const RealTraffic& traffic) {
-  return std::max(Rounded(traffic.requests), Rounded(traffic.status_4xx) + Rounded(traffic.status_5xx));
+// Returns what peers like the node would have cost in the past, with an allowance of one standard deviation.
+RequestCounts PeersLikePast(const RequestCounts& past, const NodeTraffic& node) {
+  RequestCounts peers = {.requests = kPeersOfThePast * node.requests_at_most,
+                         .bound_requests = kPeersOfThePast * node.counts.bound_requests,
+                         .test_requests = kPeersOfThePast * node.counts.test_requests};
+  for (const CountedSignal& signal : kCountedSignals) {
+    const RequestCost usual = signal.Of(past);
+    peers.*signal.cost =
+        std::max(0.0, peers.*signal.requests) * (usual.cost + std::sqrt(usual.cost)) / std::max(1.0, usual.requests);
+  }
+  return peers;
 }
 
-uint32_t MeanMs(const RealTraffic& traffic) {
-  return static_cast<uint32_t>(Rounded(CostOf(traffic, &RealTraffic::time_ms).PerRequest()));
+void AddToRecent(const RequestCounts& counts, RequestCounts* recent) {
+  for (const auto count : {&RequestCounts::requests, &RequestCounts::bound_requests, &RequestCounts::test_requests}) {
+    recent->*count = kWeightOfEarlierIntervals * recent->*count + counts.*count;
+  }
 }
 
-v1::RealTrafficCounts CountsOf(const RealTraffic& traffic, bool has_details) {
-  v1::RealTrafficCounts counts;
-  counts.set_requests(RequestsOf(traffic));
-  counts.set_status_5xx(Rounded(traffic.status_5xx));
-  if (!has_details) return counts;
-  counts.set_status_4xx(Rounded(traffic.status_4xx));
-  // HAProxy's rounding makes the mean of fewer requests meaningless.
-  if (traffic.requests >= kFewestRealRequests) counts.set_mean_response_ms(MeanMs(traffic));
-  return counts;
-}
+// Returns 1 if there were no requests, so that nothing counts against the node.
+double ShareOf(double own, double peers) { return own + peers > 0 ? std::clamp(own / (own + peers), 0.0, 1.0) : 1; }
 
 const char* NameOfPeers(Peers peers) {
   return peers == Peers::kUpdatedNodes ? "the other updated nodes" : "the nodes with the old release";
@@ -83,94 +85,237 @@ const char* NameOfPeers(Peers peers) {
 
 }  // namespace
 
-NodeComparison::NodeComparison(std::string node, const v1::TrafficBudget& budget, const TrafficBeforeUpdate& before,
-                               bool fails_on_4xx)
-    : node_(std::move(node)),
-      budget_(budget),
-      before_(before),
-      fails_on_4xx_(fails_on_4xx),
-      status_5xx_(CompareErrors(before, &RealTraffic::status_5xx, CostOf(before.site, &RealTraffic::status_5xx))),
-      status_4xx_(CompareErrors(before, &RealTraffic::status_4xx, Usual4xx(before))) {
+NodeComparison::NodeComparison(std::string name, const v1::TrafficBudget& budget, const PerSignal<SignalUse>& uses,
+                               const TrafficBeforeUpdate& before)
+    : node_(std::move(name)), budget_(budget), uses_(uses), before_(before) {
+  for (const CountedSignal& signal : kCountedSignals) {
+    bound_requests_without_error_[signal.kind] = kMostCarriedRequests;
+    // A node that had more errors than the others before its update may go on having them.
+    const double ratio = EarlierRatio(signal, before);
+    signals_.emplace_back(SequentialComparison::Rules{.is_urgent = !signal.follows_restart && ratio <= 1},
+                          before.usual[signal.kind], kErrorTolerance * ratio);
+  }
   if (budget.slower_percent() == 0) return;
-  response_time_.emplace(before.slowness * (1 + budget.slower_percent() / 100.0),
-                         CostOf(before.site, &RealTraffic::time_ms));
+  const double tolerance = 1 + budget.slower_percent() / 100.0;
+  real_times_.emplace(before.slowness * tolerance, kAverageWindow);
+  test_times_.emplace(SlownessInTests(before) * tolerance, /*rounding_ms=*/0);
 }
 
 void NodeComparison::Add(const ComparedInterval& interval) {
   if (!problem_.empty()) return;
-  const RealTraffic& node = interval.node.real;
+  const RequestCounts& own = interval.node.counts;
   watched_ += interval.length;
-  if (node.requests >= 1 || node.status_4xx > 0) ++busy_intervals_;
-  after_.Add(node);
+  if (own.requests >= 1 || own.status_3xx + own.status_4xx > 0) ++busy_intervals_;
+  after_.Add(own);
+  if (interval.is_mostly_real) most_bound_requests_ += std::max(0.0, own.bound_requests);
+  if (!interval.is_ordinary) requests_in_site_problems_ += own.requests;
   (interval.kind == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_).Add(interval.peers);
+  own_time_.Add(own, /*nodes=*/1, interval.is_mostly_real);
+  old_nodes_time_.Add(interval.peers, interval.kind == Peers::kOldNodes ? interval.peer_count : 0,
+                      interval.is_mostly_real);
   last_peers_ = interval.kind;
+  has_real_counts_ = has_real_counts_ || interval.has_real_counts;
   has_details_ = has_details_ && interval.has_details;
+  has_3xx_ = has_3xx_ && interval.has_3xx;
 
-  const bool is_past = interval.kind == Peers::kPast;
-  const RealTraffic peers =
-      is_past ? TrafficLikePast(before_.site, kPeersOfThePast * interval.node.requests_at_most) : interval.peers;
-  recent_node_requests_ = kWeightOfEarlierIntervals * recent_node_requests_ + interval.node.requests_at_most;
-  recent_requests_ = kWeightOfEarlierIntervals * recent_requests_ + node.requests + peers.requests;
-  const double measured_share = recent_requests_ > 0 ? recent_node_requests_ / recent_requests_ : 1;
-  const double share = std::clamp(measured_share, interval.least_share, 1.0);
-  const auto costs = [&](double RealTraffic::*cost) -> SequentialComparison::Interval {
-    return {CostOf(node, cost), CostOf(peers, cost), CostOf(interval.site, cost), share};
-  };
-  status_5xx_.Add(costs(&RealTraffic::status_5xx));
-  SequentialComparison::Interval with_4xx = costs(&RealTraffic::status_4xx);
-  // The requests still count, so that an earlier doubt can end.
-  if (!interval.judges_4xx) with_4xx.node.cost = with_4xx.peers.cost = with_4xx.site.cost = 0;
-  if (has_details_) status_4xx_.Add(with_4xx);
+  const RequestCounts peers =
+      interval.kind == Peers::kPast ? PeersLikePast(before_.site, interval.node) : interval.peers;
+  AddToRecent(own, &recent_own_);
+  AddToRecent(peers, &recent_peers_);
+  recent_own_at_most_ = kWeightOfEarlierIntervals * recent_own_at_most_ + interval.node.requests_at_most;
+  recent_intervals_ = kWeightOfEarlierIntervals * recent_intervals_ + 1;
+  const double real_share = RealShare(interval, peers);
+  AddCountedSignals(interval, peers, real_share);
   // A node that serves alone has more load than in the past, which would explain longer response times.
-  if (has_details_ && response_time_.has_value() && !is_past) {
-    response_time_->Add(costs(&RealTraffic::time_ms), interval.length);
-  }
+  if (interval.peer_count > 0) AddResponseTimes(interval, real_share);
 
-  had_more_4xx_ |= with_4xx.node.cost > 0 && busy_intervals_ > kIntervalsOfLostSessions && ExceedsBudget(status_4xx_);
-  if (node.status_5xx > 0 && ExceedsBudget(status_5xx_)) {
-    problem_ = DescribeErrors("5xx or not at all", &RealTraffic::status_5xx);
-  } else if (had_more_4xx_ && fails_on_4xx_) {
-    problem_ = DescribeErrors("4xx", &RealTraffic::status_4xx);
-    if (!budget_.has_client_errors())
-      problem_ +=
-          "; if the release removes pages on purpose, use --budget-client-errors, or 'report_only: [4xx]' in the "
-          "description";
-  } else if (response_time_.has_value() && response_time_->IsWorse()) {
-    problem_ = DescribeResponseTime();
+  for (const CountedSignal& signal : kCountedSignals) JudgeCountedSignal(signal, interval);
+  JudgeTimes();
+}
+
+// Bots and the first pages of new sessions cause many errors. A returned node gets its full share of these at once,
+// while its share of all requests is still small.
+double NodeComparison::RealShare(const ComparedInterval& interval, const RequestCounts& peers) {
+  const double all = recent_own_.requests + recent_peers_.requests;
+  double share = all > 0 ? recent_own_at_most_ / all : 1;
+  const double own_balanced = recent_own_.requests - recent_own_.bound_requests;
+  const double all_balanced = own_balanced + recent_peers_.requests - recent_peers_.bound_requests;
+  if (all_balanced >= 1 && peers.requests > 0) {
+    const double even_share = interval.peer_count > 0 ? 1.0 / (1 + interval.peer_count) : 0;
+    // The measured share is too noisy to be believed where it exceeds an even one.
+    share = std::max(share, std::min(even_share, 2 * own_balanced / all_balanced));
   }
+  return std::clamp(share, interval.least_share, 1.0);
+}
+
+double NodeComparison::TestShare(const ComparedInterval& interval, const RequestCounts& peers) {
+  // The probe's users change nodes all at once, which the recent share follows only with a delay.
+  return std::max(ShareOf(recent_own_.test_requests, recent_peers_.test_requests),
+                  ShareOf(interval.node.counts.test_requests, peers.test_requests));
+}
+
+void NodeComparison::AddCountedSignals(const ComparedInterval& interval, const RequestCounts& peers,
+                                       double real_share) {
+  for (const CountedSignal& signal : kCountedSignals) {
+    SequentialComparison::Interval costs = {
+        .node = signal.Of(interval.node.counts),
+        .peers = signal.Of(peers),
+        .site = signal.Of(interval.site),
+        .share = signal.kind == CountedSignal::kTestFailures ? TestShare(interval, peers) : real_share,
+        .is_ordinary = interval.is_ordinary};
+    if (signal.ShowsLostSessions()) ExcuseLostSessions(signal, interval, &costs);
+    // The requests still count, so that an earlier doubt can end.
+    const bool may_be_of_moved_clients =
+        interval.moves_sessions && signal.kind != CountedSignal::kClientErrorsInSessions;
+    if (signal.ShowsLostSessions() && (may_be_of_moved_clients || !interval.judges_lost_session_statuses)) {
+      costs.node.cost = costs.peers.cost = costs.site.cost = costs.inexcusable = 0;
+    }
+    if (IsCounted(signal)) signals_[signal.kind].Add(costs);
+  }
+}
+
+// Only a client that is bound to the node can have had a session there.
+void NodeComparison::ExcuseLostSessions(const CountedSignal& signal, const ComparedInterval& interval,
+                                        SequentialComparison::Interval* costs) {
+  const RequestCounts& own = interval.node.counts;
+  const ExpectedLosses& losses = before_.lost_sessions[signal.General()];
+  if (watched_ >= kLongestIdleSession || losses.per_second <= 0) return;
+  const double expected = losses.per_second * absl::ToDoubleSeconds(interval.length);
+  const double bound = std::max(0.0, recent_own_.bound_requests / recent_intervals_);
+  double& carried = bound_requests_without_error_[signal.kind];
+  carried = std::min(carried, kMostCarriedRequests) + std::max(0.0, own.bound_requests);
+  costs->excused = std::min(expected, losses.were_seen ? bound + kSpreadOfBoundRequests : bound * kPartOfUnseenLosses);
+  const double of_bound_requests = std::min(carried, costs->node.cost);
+  carried -= of_bound_requests;
+  costs->inexcusable = costs->node.cost - of_bound_requests;
+  const double errors = after_.*signal.cost;
+  const bool are_first_requests = errors >= kPartOfFirstRequests * after_.bound_requests && most_bound_requests_ >= 1;
+  if (bound > kMostRequestsOfIdleClients || !are_first_requests) return;
+  // Few requests are bound to the node, and many of them fail, so each may be an idle client's first.
+  costs->node.cost -= of_bound_requests;
+  costs->site.cost -= of_bound_requests;
+}
+
+void NodeComparison::AddResponseTimes(const ComparedInterval& interval, double real_share) {
+  const RequestCounts& own = interval.node.counts;
+  const RequestCounts& peers = interval.peers;
+  if (interval.has_real_counts) open_requests_.Add(interval.node, interval.most_open_on_a_peer, interval.length);
+  if (!test_times_.has_value()) return;
+  test_times_->Add({interval.length,
+                    {own.test_answers, own.test_time_ms},
+                    {peers.test_answers, peers.test_time_ms},
+                    own.test_answers});
+  if (!interval.has_real_counts || !has_details_) return;
+  // Whatever is uncertain about the test traffic's part of the time counts in the node's favour.
+  real_times_->Add({interval.length,
+                    {own.requests, own.time_ms - own.time_error_ms / 3},
+                    {peers.requests, peers.time_ms + peers.time_error_ms},
+                    real_share * (own.requests + peers.requests)});
+}
+
+bool NodeComparison::IsCounted(const CountedSignal& signal) const {
+  if (uses_[signal.kind] == SignalUse::kIgnored) return false;
+  return signal.kind == CountedSignal::kRedirects ? has_3xx_ : has_details_ || !signal.follows_restart;
+}
+
+void NodeComparison::JudgeCountedSignal(const CountedSignal& signal, const ComparedInterval& interval) {
+  if (!IsCounted(signal) || interval.node.counts.*signal.cost <= 0) return;
+  if (signal.follows_restart && !HasSettled()) return;
+  const bool is_slowness = signal.kind == CountedSignal::kSlowAnswers;
+  if (++intervals_with_cost_after_settling_[signal.kind] < kSlowAnswersAfterSettling && is_slowness) return;
+  const SequentialComparison& comparison = signals_[signal.kind];
+  const bool has_budget = budget_.has_client_errors() && !is_slowness && signal.kind != CountedSignal::kTestFailures;
+  if (!comparison.IsWorse() || (has_budget && comparison.Excess() <= budget_.client_errors())) return;
+  const CountedSignal& general = kCountedSignals[signal.General()];
+  if (uses_[signal.kind] == SignalUse::kReported) {
+    reported_difference_ = absl::StrCat(DescribeCounts(general), "; ", signal.status_class, " are only reported");
+    return;
+  }
+  const std::string option =
+      has_budget ? absl::StrCat("--budget-client-errors allows ", budget_.client_errors(), " more") : general.option;
+  DeclareWorse(v1::RESULT_CODE_BUDGET_EXCEEDED, absl::StrCat(DescribeCounts(general), "; ", option));
+}
+
+void NodeComparison::JudgeTimes() {
+  const bool is_within_budget = budget_.has_client_errors() && open_requests_.Hanging() <= budget_.client_errors();
+  if (HasSettled() && open_requests_.IsWorse() && !is_within_budget) {
+    DeclareWorse(
+        v1::RESULT_CODE_BUDGET_EXCEEDED,
+        absl::StrCat("since its update, ", Rounded(open_requests_.Waiting()), " requests hang on ", node_,
+                     " without a response, compared with at most ", Rounded(open_requests_.PeersOpen()), " on each of ",
+                     NameOfPeers(last_peers_), "; if they are long polls, --budget-client-errors N allows N more"));
+  }
+  if (!test_times_.has_value()) return;
+  if (test_times_->IsWorse()) DeclareWorse(v1::RESULT_CODE_BUDGET_EXCEEDED, DescribeResponseTime(*test_times_, "test"));
+  if (real_times_->IsWorse()) DeclareWorse(v1::RESULT_CODE_BUDGET_EXCEEDED, DescribeResponseTime(*real_times_, "real"));
+}
+
+void NodeComparison::AddHealth(const std::string& failure, bool do_others_fail, absl::Time now) {
+  unhealthy_since_ = failure.empty() ? absl::InfiniteFuture() : std::min(unhealthy_since_, now);
+  const bool fails_alone = !failure.empty() && !do_others_fail;
+  unhealthy_alone_since_ = fails_alone ? std::min(unhealthy_alone_since_, now) : absl::InfiniteFuture();
+  if (now - unhealthy_alone_since_ < kUnhealthyAlone) return;
+  DeclareWorse(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
+               absl::StrCat("node ", node_, " stopped responding as expected after its update: its health check has ",
+                            "failed for ", absl::ToInt64Seconds(now - unhealthy_since_), "s (", failure,
+                            "), while the other nodes pass theirs; 'health' in the description sets the check"));
+}
+
+void NodeComparison::DeclareWorse(v1::ResultCode code, std::string reason) {
+  if (!problem_.empty()) return;
+  code_ = code;
+  problem_ = std::move(reason);
+}
+
+double NodeComparison::ProvenRequests() const {
+  return std::max(0.0, after_.requests - requests_in_site_problems_ - open_requests_.Waiting());
+}
+
+bool NodeComparison::HasSettled() const { return busy_intervals_ > kIntervalsToSettle; }
+
+RequestCounts NodeComparison::EvidenceOnRelease(RequestCounts counts) const {
+  const bool has_just_returned = watched_ <= absl::Seconds(kIntervalsToSettle);
+  for (const CountedSignal& signal : kCountedSignals) {
+    if ((signal.follows_restart && has_just_returned) || EarlierRatio(signal, before_) > 1) counts.*signal.cost = 0;
+  }
+  return counts;
 }
 
 bool NodeComparison::IsSuspect() const {
-  return status_5xx_.IsSuspect() || (fails_on_4xx_ && status_4xx_.IsSuspect()) ||
-         (response_time_.has_value() && response_time_->IsSuspect());
+  return open_requests_.IsSuspect() || absl::c_any_of(kCountedSignals, [this](const CountedSignal& signal) {
+           if (uses_[signal.kind] != SignalUse::kJudged) return false;
+           // Slow responses of the first seconds are too common to be worth waiting for.
+           const bool is_early_slowness = signal.kind == CountedSignal::kSlowAnswers && after_.slow_answers < 3 &&
+                                          intervals_with_cost_after_settling_[signal.kind] == 0;
+           return !is_early_slowness && signals_[signal.kind].IsSuspect();
+         });
 }
 
-bool NodeComparison::HasEnoughRequests() const {
-  return Requests() >= RequestsNeeded() && busy_intervals_ > kIntervalsOfLostSessions;
+bool NodeComparison::IsSlow() const {
+  return test_times_.has_value() && (test_times_->IsSlow() || real_times_->IsSlow());
 }
 
-uint64_t NodeComparison::Requests() const { return static_cast<uint64_t>(std::max(0.0, after_.requests)); }
-
-uint64_t NodeComparison::RequestsNeeded() const {
-  const RealTraffic& past = before_.site;
-  const bool are_errors_usual = past.status_4xx + past.status_5xx > kUsualErrorShare * past.requests;
-  return static_cast<uint64_t>((are_errors_usual ? 2 : 1) * kEnoughRealRequests);
+bool NodeComparison::LacksTestAnswers() const {
+  return test_times_.has_value() && !test_times_->HasResult() && before_.node.test_answers > 0 &&
+         before_.site.test_answers > before_.node.test_answers;
 }
 
-bool NodeComparison::MayBeJudgedWithin(absl::Duration time) const {
-  if (watched_ < kTimeToGetClients) return true;
-  return after_.requests * absl::FDivDuration(watched_ + time, watched_) >= kFewestRealRequests;
+bool NodeComparison::MayGetRequestsWithin(double requests, absl::Duration time) const {
+  return watched_ < kTimeToGetClients || after_.requests * absl::FDivDuration(time, watched_) >= requests;
 }
 
 v1::RealTrafficReport NodeComparison::Report() const {
   v1::RealTrafficReport report;
   report.set_node(node_);
-  if (!before_.is_lost) *report.mutable_before() = CountsOf(before_.node, has_details_);
-  *report.mutable_after() = CountsOf(after_, has_details_);
-  *report.mutable_old_nodes() = CountsOf(old_nodes_, has_details_);
+  if (has_real_counts_) {
+    if (!before_.is_lost) *report.mutable_before() = CountsOf(before_.node, before_.node_time);
+    *report.mutable_after() = CountsOf(after_, own_time_);
+    *report.mutable_old_nodes() = CountsOf(old_nodes_, old_nodes_time_);
+  }
   if (!problem_.empty()) {
     report.set_verdict(v1::RealTrafficReport::VERDICT_WORSE);
     report.set_reason(problem_);
+    report.set_code(code_);
     return report;
   }
   std::vector<std::string> reasons = {WhyNotJudged()};
@@ -183,56 +328,79 @@ v1::RealTrafficReport NodeComparison::Report() const {
   return report;
 }
 
-bool NodeComparison::ExceedsBudget(const SequentialComparison& errors) const {
-  return errors.IsWorse() && (!budget_.has_client_errors() || errors.Excess() > budget_.client_errors());
+v1::RealTrafficCounts NodeComparison::CountsOf(const RequestCounts& counts, const MeanResponseTime& time) const {
+  v1::RealTrafficCounts reported;
+  reported.set_requests(std::max(Rounded(counts.requests),
+                                 Rounded(counts.status_3xx) + Rounded(counts.status_4xx) + Rounded(counts.status_5xx)));
+  reported.set_status_5xx(Rounded(counts.status_5xx));
+  if (!has_details_) return reported;
+  if (has_3xx_) reported.set_status_3xx(Rounded(counts.status_3xx));
+  reported.set_status_4xx(Rounded(counts.status_4xx));
+  if (const std::optional<uint32_t> mean = time.Milliseconds()) reported.set_mean_response_ms(*mean);
+  return reported;
 }
 
-std::string NodeComparison::DescribeErrors(const char* status, double RealTraffic::*errors) const {
-  const auto part = [errors](const RealTraffic& traffic) {
-    return absl::StrCat(Rounded(traffic.*errors), " of ", RequestsOf(traffic));
+std::string NodeComparison::DescribeCounts(const CountedSignal& signal) const {
+  const auto part = [&signal](const RequestCounts& counts) {
+    const RequestCost cost = signal.Of(counts);
+    return absl::StrCat(Rounded(cost.cost), " of ", Rounded(std::max(cost.requests, cost.cost)));
   };
   std::vector<std::string> references;
   if (last_peers_ != Peers::kPast) {
-    const RealTraffic& peers = last_peers_ == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_;
+    const RequestCounts& peers = last_peers_ == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_;
     references.push_back(absl::StrCat(part(peers), " on ", NameOfPeers(last_peers_)));
   }
   if (!before_.is_lost) references.push_back(absl::StrCat(part(before_.site), " on all nodes before the update"));
-  return absl::StrCat("since its update, ", node_, " answered ", part(after_), " real requests with ", status,
+  return absl::StrCat("since its update, ", node_, " answered ",
+                      signal.kind == CountedSignal::kSlowAnswers ? "at least " : "", part(after_), " ", signal.outcome,
                       ", compared with ", absl::StrJoin(references, " and "));
 }
 
-std::string NodeComparison::DescribeResponseTime() const {
-  const RealTraffic& peers = last_peers_ == Peers::kUpdatedNodes ? updated_nodes_ : old_nodes_;
-  return absl::StrCat("since its update, ", node_, " took ", MeanMs(after_), " ms on average for ", RequestsOf(after_),
-                      " real requests, compared with ", MeanMs(peers), " ms for ", RequestsOf(peers), " on ",
-                      NameOfPeers(last_peers_), "; --budget-slower allows ", budget_.slower_percent(), " % more");
+std::string NodeComparison::DescribeResponseTime(const ResponseTimeComparison& times, const char* kind) const {
+  const ResponseTimeComparison::Interval latest = times.Latest();
+  return absl::StrCat(node_, " took about ", Rounded(latest.node.PerRequest()), " ms on average for its latest ",
+                      Rounded(latest.node.requests), " ", kind, " requests, compared with ",
+                      Rounded(latest.peers.PerRequest()), " ms on ", NameOfPeers(last_peers_),
+                      ". It has been slow for ", absl::ToInt64Seconds(times.slow_for()),
+                      "s and is not getting faster; --budget-slower allows ", budget_.slower_percent(), " % more");
 }
 
 std::string NodeComparison::DescribeDoubt() const {
-  if (status_5xx_.IsDoubtful()) return "more 5xx";
-  if (fails_on_4xx_ && status_4xx_.IsDoubtful()) return "more 4xx";
-  return response_time_.has_value() && response_time_->IsDoubtful() ? "longer response times" : "";
+  for (const CountedSignal& signal : kCountedSignals) {
+    const bool is_doubtful = uses_[signal.kind] == SignalUse::kJudged && signals_[signal.kind].IsDoubtful();
+    const bool was_early =
+        signal.kind == CountedSignal::kSlowAnswers && intervals_with_cost_after_settling_[signal.kind] == 0;
+    if (is_doubtful && !was_early) return absl::StrCat("more ", signal.name);
+  }
+  return open_requests_.IsSuspect() ? "more requests without a response" : "";
 }
 
 std::string NodeComparison::WhyNotJudged() const {
-  if (had_more_4xx_) return absl::StrCat(DescribeErrors("4xx", &RealTraffic::status_4xx), "; 4xx are only reported");
-  if (after_.requests < kFewestRealRequests) return "too few real requests";
+  if (!reported_difference_.empty()) return reported_difference_;
+  if (ProvenRequests() < kFewestRealRequests) return "too few real requests";
   const double compared =
       last_peers_ == Peers::kPast ? before_.site.requests : old_nodes_.requests + updated_nodes_.requests;
   if (std::max(compared, old_nodes_.requests) < kFewestRealRequests) return "too few real requests to other nodes";
-  const std::string doubt = DescribeDoubt();
-  if (doubt.empty()) return "";
-  return absl::StrCat(
-      doubt,
-      " than other nodes, but the difference is either within the budget or too small to attribute to the release");
+  if (const std::string doubt = DescribeDoubt(); !doubt.empty()) {
+    return absl::StrCat(
+        doubt,
+        " than other nodes, but the difference is either within the budget or too small to attribute to the release");
+  }
+  if (open_requests_.Hanging() >= 1) return "some requests have not been answered yet";
+  if (IsSlow()) return "slower than other nodes, but it may still be warming up";
+  for (const CountedSignal::Kind kind :
+       {CountedSignal::kServerErrors, CountedSignal::kClientErrors, CountedSignal::kRedirects}) {
+    if (uses_[kind] != SignalUse::kJudged || !signals_[kind].MayHaveThreeTimesTheErrors()) continue;
+    return absl::StrCat("too few real requests to rule out three times the usual share of ",
+                        kCountedSignals[kind].name);
+  }
+  return "";
 }
 
 std::string NodeComparison::WhatWasLeftOut() const {
-  if (!has_details_) return "4xx and response time were not evaluated; update the agents of the load balancers";
-  if (response_time_.has_value() && !response_time_->HasResult()) {
-    return "the response time was not evaluated, because monitoring ended before the node had warmed up";
-  }
-  return "";
+  if (has_details_ && has_3xx_) return "";
+  return absl::StrCat(has_details_ ? "3xx were" : "3xx, 4xx and response time were",
+                      " not evaluated; update the agents of the load balancers");
 }
 
 }  // namespace jettyfleet

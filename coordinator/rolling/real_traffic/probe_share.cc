@@ -21,7 +21,8 @@ bool BindsToServer(absl::string_view value, const ServerRef& server) {
   if (server.resource->sessions().affinity() == v1::SessionsDescription::AFFINITY_WORKER_NAME) {
     return absl::EndsWith(value, absl::StrCat(".", server.node));
   }
-  if (server.fact->cookie().empty() || !absl::ConsumePrefix(&value, server.fact->cookie())) return false;
+  if (server.fact == nullptr || server.fact->cookie().empty() || !absl::ConsumePrefix(&value, server.fact->cookie()))
+    return false;
   // HAProxy puts '~' before the application's own value (`prefix`), and '|' before dates (`maxidle`, `maxlife`).
   return value.empty() || value.front() == '~' || value.front() == '|';
 }
@@ -39,13 +40,45 @@ std::string NodeOfCookies(const std::string& cookies, const std::vector<ServerRe
 }
 
 // In a sequence of requests, traffic.node_pattern may match only one page, and then the cookies say more.
-bool DoResponsesNameNodes(const v1::TrafficSummary& total, const std::vector<ServerRef>& servers) {
+bool DoResponsesNameNodes(const v1::TrafficSummary& total, const std::vector<std::string>& nodes) {
   uint64_t named_responses = 0;
   for (const auto& [node, latency] : total.by_node()) named_responses += latency.answers();
   if (named_responses * 10 < (total.requests() - total.failures()) * 9) return false;
-  return !total.by_node().empty() && absl::c_all_of(total.by_node(), [&](const auto& named) {
-    return FindBy(servers, &ServerRef::node, named.first) != nullptr;
-  });
+  return !total.by_node().empty() &&
+         absl::c_all_of(total.by_node(), [&](const auto& named) { return absl::c_linear_search(nodes, named.first); });
+}
+
+uint64_t TimeoutsOf(const v1::TrafficSummary& total) {
+  const auto timeouts = total.failures_by_kind().find("timeout");
+  return timeouts == total.failures_by_kind().end() ? 0 : timeouts->second;
+}
+
+void AddRequestsPlacedByCookies(const ProbeCounts& before, const ProbeCounts& now,
+                                const std::vector<ServerRef>& servers, ProbeShare* share) {
+  for (std::size_t i = 0; i < now.users.size(); ++i) {
+    const ProbeUser& user = now.users[i];
+    const ProbeUser earlier = i < before.users.size() ? before.users[i] : ProbeUser();
+    const std::string name = NodeOfCookies(user.cookies, servers);
+    if (name.empty()) continue;
+    ProbedNode& node = share->by_node[name];
+    node.requests += Growth(earlier.requests, user.requests);
+    node.failures += Growth(earlier.failures, user.failures);
+    node.answers += Growth(earlier.answers, user.answers);
+    node.time_ms += absl::ToDoubleMilliseconds(user.response_time - earlier.response_time);
+  }
+}
+
+// An error page names no node, so failures stay where the cookies have placed them.
+void ReplaceAnswersByNamedOnes(const ProbeCounts& before, const ProbeCounts& now, ProbeShare* share) {
+  for (auto& [name, node] : share->by_node) node = {.failures = node.failures, .requests = node.failures};
+  for (const auto& [name, latency] : now.total.by_node()) {
+    const auto found = before.total.by_node().find(name);
+    const v1::NodeLatency earlier = found == before.total.by_node().end() ? v1::NodeLatency() : found->second;
+    ProbedNode& node = share->by_node[name];
+    node.answers = Growth(earlier.answers(), latency.answers());
+    node.time_ms = Growth(earlier.total_us(), latency.total_us()) / 1000;
+    node.requests += node.answers;
+  }
 }
 
 }  // namespace
@@ -55,31 +88,24 @@ ProbeCounts ProbeCountsOf(const TrafficView& traffic) {
   return {total == traffic.windows.end() ? v1::TrafficSummary() : total->second, traffic.users};
 }
 
-double PartExpecting4xx(const v1::TrafficDescription& traffic) {
-  const auto expecting =
-      absl::c_count_if(traffic.requests(), [](const v1::HttpRequest& request) { return request.status() / 100 == 4; });
+double PartExpectingStatus(const v1::TrafficDescription& traffic, int hundreds) {
+  const auto expecting = absl::c_count_if(traffic.requests(), [hundreds](const v1::HttpRequest& request) {
+    return static_cast<int>(request.status()) / 100 == hundreds;
+  });
   return expecting == 0 ? 0 : static_cast<double>(expecting) / traffic.requests_size();
 }
 
-ProbeShare ProbeShareBetween(const ProbeCounts& before, const ProbeCounts& now, const std::vector<ServerRef>& servers) {
+ProbeShare ProbeShareBetween(const ProbeCounts& before, const ProbeCounts& now, const std::vector<std::string>& nodes,
+                             const std::vector<ServerRef>& servers) {
   ProbeShare share;
   share.requests = Growth(before.total.requests(), now.total.requests());
+  share.failures = Growth(before.total.failures(), now.total.failures());
   share.status_4xx = Growth(FailuresWith4xx(before.total), FailuresWith4xx(now.total));
-  share.other_failures = Growth(before.total.failures(), now.total.failures()) - share.status_4xx;
+  share.timeouts = Growth(TimeoutsOf(before.total), TimeoutsOf(now.total));
   share.usual_ms = now.total.p50_us() / 1000.0;
-  if (DoResponsesNameNodes(now.total, servers)) {
-    for (const auto& [node, latency] : now.total.by_node()) {
-      const auto earlier = before.total.by_node().find(node);
-      const uint64_t answers_before = earlier == before.total.by_node().end() ? 0 : earlier->second.answers();
-      share.by_node[node] = Growth(answers_before, latency.answers());
-    }
-    return share;
-  }
-  for (std::size_t i = 0; i < now.users.size(); ++i) {
-    const std::string node = NodeOfCookies(now.users[i].cookies, servers);
-    if (node.empty()) continue;
-    share.by_node[node] += Growth(i < before.users.size() ? before.users[i].requests : 0, now.users[i].requests);
-  }
+  AddRequestsPlacedByCookies(before, now, servers, &share);
+  if (DoResponsesNameNodes(now.total, nodes)) ReplaceAnswersByNamedOnes(before, now, &share);
+  std::erase_if(share.by_node, [&nodes](const auto& one) { return !absl::c_linear_search(nodes, one.first); });
   return share;
 }
 

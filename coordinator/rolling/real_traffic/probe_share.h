@@ -19,25 +19,37 @@ struct ProbeCounts {
   std::vector<ProbeUser> users;
 };
 
+// Holds the probe's requests that are known to have gone to one node.
+struct ProbedNode {
+  // `answers` counts the successful requests, and `time_ms` adds up their response times.
+  double answers = 0;
+  double time_ms = 0;
+  double failures = 0;
+  // This also includes requests that were neither, such as those that were asked to log in again.
+  double requests = 0;
+};
+
 // Holds the probe's requests during one interval.
 struct ProbeShare {
   double requests = 0;
+  // `failures` includes `status_4xx` and `timeouts`.
+  double failures = 0;
   double status_4xx = 0;
-  double other_failures = 0;
-  // This part of the requests, from 0 to 1, is described as expecting a 4xx, which is then no failure.
-  double part_expecting_4xx = 0;
-  // This is the median of the probe's response times since its start.
+  double timeouts = 0;
+  // This is the probe's typical response time.
   double usual_ms = 0;
   // This has the requests whose node is known, from the response's text or from the user's cookies.
-  std::map<std::string, double> by_node;
+  std::map<std::string, ProbedNode> by_node;
 };
 
 ProbeCounts ProbeCountsOf(const TrafficView& traffic);
 
-double PartExpecting4xx(const v1::TrafficDescription& traffic);
+// Returns which part of the described requests, from 0 to 1, expects a status of the class `hundreds`, such as 4.
+double PartExpectingStatus(const v1::TrafficDescription& traffic, int hundreds);
 
-// `servers` are those of the probed application. Each must have a fact.
-ProbeShare ProbeShareBetween(const ProbeCounts& before, const ProbeCounts& now, const std::vector<ServerRef>& servers);
+// `nodes` run the probed application, and `servers` stand for them at the load balancers.
+ProbeShare ProbeShareBetween(const ProbeCounts& before, const ProbeCounts& now, const std::vector<std::string>& nodes,
+                             const std::vector<ServerRef>& servers);
 
 }  // namespace jettyfleet
 

@@ -1,11 +1,9 @@
 #include "coordinator/rolling/real_traffic/real_traffic_watch.h"
 
 #include <algorithm>
-#include <cmath>
-#include <cstdint>
 #include <utility>
 
-#include "common/proto_time.h"
+#include "absl/algorithm/container.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -38,30 +36,37 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
       report.set_resource(is_own ? "" : resource);
       traffic->real_traffic.push_back(std::move(report));
     }
+    traffic->cost_of_absence[resource] = watch.Cost(operation);
+    // The full rate is needed to see what a node's absence costs, but not while all nodes serve.
+    const bool is_between_nodes = !operation.visits.empty() && operation.Current() == nullptr;
+    traffic->test_rate_limits[resource] = is_between_nodes ? watch.TestRateBesideClients() : 0;
   }
-  SetAwaitedTraffic(operation, view, now, traffic);
-  if (!operation.spec.budget().has_client_errors()) SubtractErrorsSeenOnBothReleases(traffic);
+  SetSiteCondition(traffic);
+  SetAwaitedTraffic(operation, now, traffic);
 }
 
-void RealTrafficWatch::SetAwaitedTraffic(const Operation& operation, const ClusterView& view, absl::Time now,
-                                         TrafficView* traffic) {
+void RealTrafficWatch::SetAwaitedTraffic(const Operation& operation, absl::Time now, TrafficView* traffic) {
   traffic->real_traffic_awaits.reset();
-  const bool bakes = FromProto(operation.spec.rollout().bake()) > absl::ZeroDuration();
-  if (!bakes || operation.Current() != nullptr || operation.visits.size() <= baked_nodes_) return;
+  traffic->are_latest_nodes_proven = absl::c_all_of(
+      watch_by_resource_, [&operation](const auto& entry) { return entry.second.AreLatestNodesProven(operation); });
+  if (operation.Current() != nullptr || operation.visits.size() <= baked_nodes_) return;
   for (const auto& [resource, watch] : watch_by_resource_) {
-    traffic->real_traffic_awaits = watch.WhatToWaitFor(operation, view);
+    traffic->real_traffic_awaits = watch.WhatToWaitFor(operation);
     if (traffic->real_traffic_awaits.has_value()) return;
   }
-  if (now >= WatchedUntil(operation)) baked_nodes_ = operation.visits.size();
+  if (now >= WatchedUntil(operation) && !traffic->site_problem.has_value()) baked_nodes_ = operation.visits.size();
 }
 
-void RealTrafficWatch::SubtractErrorsSeenOnBothReleases(TrafficView* traffic) const {
-  double errors = 0;
-  for (const auto& [resource, watch] : watch_by_resource_) errors += watch.ErrorsOfCommonCause();
-  for (const char* const window : {"", kAfterRepairsWindow}) {
-    if (!traffic->clients.contains(window)) continue;
-    v1::ClientsReport& clients = traffic->clients.at(window);
-    clients.set_unusual(clients.unusual() - std::min(clients.unusual(), static_cast<uint64_t>(std::ceil(errors))));
+void RealTrafficWatch::SetSiteCondition(TrafficView* traffic) const {
+  traffic->site_problem.reset();
+  traffic->compared_until = absl::InfiniteFuture();
+  traffic->failing_peers_excused_until = absl::InfinitePast();
+  for (const auto& [resource, watch] : watch_by_resource_) {
+    if (!traffic->site_problem.has_value()) traffic->site_problem = watch.site().problem();
+    if (traffic->earlier_site_problem.empty()) traffic->earlier_site_problem = watch.site().earlier_problem();
+    traffic->compared_until = std::min(traffic->compared_until, watch.compared_until());
+    traffic->failing_peers_excused_until =
+        std::max(traffic->failing_peers_excused_until, watch.failing_peers_excused_until());
   }
 }
 

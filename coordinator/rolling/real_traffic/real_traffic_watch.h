@@ -1,4 +1,4 @@
-// Compares each updated node's real traffic with that of the other nodes, for every application that had to leave it.
+// Compares each updated node with the other nodes, for every application that had to leave it.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_REAL_TRAFFIC_WATCH_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_REAL_TRAFFIC_WATCH_H_
 
@@ -18,14 +18,13 @@ namespace jettyfleet {
 // so they begin again after the coordinator's restart, and the report says so.
 class RealTrafficWatch {
  public:
-  // Call this before each decision. It reads the probes' counts from `traffic`, and sets `real_traffic` and
-  // `real_traffic_awaits` there. Unless the budget has `client_errors`, it also lowers `unusual` in `clients` by the
-  // errors of a failure that hit both releases while all nodes served.
+  // Call this before each decision. It reads the probes' counts from `traffic`, and sets the fields at the end of that
+  // struct.
   void Update(const Operation& operation, const ClusterView& view, absl::Time now, TrafficView* traffic);
 
  private:
-  void SetAwaitedTraffic(const Operation& operation, const ClusterView& view, absl::Time now, TrafficView* traffic);
-  void SubtractErrorsSeenOnBothReleases(TrafficView* traffic) const;
+  void SetAwaitedTraffic(const Operation& operation, absl::Time now, TrafficView* traffic);
+  void SetSiteCondition(TrafficView* traffic) const;
 
   std::map<std::string, ApplicationTrafficWatch> watch_by_resource_;
   // The bake time after this many nodes has ended, and is not extended again.

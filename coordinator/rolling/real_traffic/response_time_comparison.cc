@@ -2,65 +2,79 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <numeric>
 
 #include "coordinator/rolling/model/timing.h"
-#include "coordinator/rolling/real_traffic/traffic_meter.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr absl::Duration kShortestBlock = absl::Seconds(5);
-constexpr double kFewestRequestsInBlock = 15;
-// A JVM compiles a page's code during its first requests, so these blocks are never evidence.
-constexpr int kWarmUpBlocks = 3;
-// A block is worth more than an interval with an error, so less evidence is needed than for errors.
-constexpr double kSlownessThreshold = 10;
-// The node is still warming up if the later half of so many blocks took less than this part of the earlier half's time.
-constexpr std::size_t kTrendBlocks = 6;
-constexpr double kFasterPart = 0.8;
+// A node is slow if its latest kTimedAnswers are, unless the very latest kFewestTimedAnswers are as fast as its peers'.
+// Either window covers at least the time beside it.
+constexpr double kTimedAnswers = 48;
+constexpr absl::Duration kTimedPeriod = absl::Seconds(8);
+constexpr absl::Duration kShortestTimedPeriod = absl::Seconds(3);
+constexpr double kAsFastAsPeers = 1.2;
+constexpr std::size_t kMostIntervals = 240;
+// A node may be slow for this long without getting faster, since caches can take a minute to fill.
+constexpr absl::Duration kPatience = absl::Seconds(70);
+// Clients suffer more from a node that takes this much longer for each request, so it gets less time.
+constexpr double kVerySlowMs = 1000;
+constexpr absl::Duration kPatienceIfVerySlow = absl::Seconds(30);
+// The node is getting faster if the later half of its time has cost less than this part of the earlier half.
+constexpr double kFasterPart = 0.85;
 
 }  // namespace
 
-ResponseTimeComparison::ResponseTimeComparison(double tolerance, const RequestCost& past)
-    : tolerance_(tolerance),
-      comparison_({.tolerance = tolerance, .threshold = kSlownessThreshold, .threshold_if_clean = kSlownessThreshold},
-                  past) {}
-
-void ResponseTimeComparison::Add(const SequentialComparison::Interval& interval, absl::Duration length) {
-  block_.node.Add(interval.node);
-  block_.peers.Add(interval.peers);
-  block_.site.Add(interval.site);
-  block_.share = interval.share;
-  block_length_ += length;
-  if (block_length_ < kShortestBlock) return;
-  if (std::min(block_.node.requests, block_.peers.requests) >= kFewestRequestsInBlock) EndBlock();
+void ResponseTimeComparison::Add(const Interval& interval) {
+  if (interval.peers.requests <= 0 && interval.node.requests <= 0) return;
+  intervals_.push_back(interval);
+  if (intervals_.size() > kMostIntervals) intervals_.pop_front();
+  const Interval latest = Latest();
+  if (std::min(latest.node.requests, latest.peers.requests) < kFewestTimedAnswers) return;
+  has_result_ = true;
+  const bool was_slow_lately = ExceedsTolerance(latest);
+  const Interval very_latest = SumOfLatest(kFewestTimedAnswers, kShortestTimedPeriod);
+  const double as_fast_ms = kAsFastAsPeers * latest.peers.PerRequest() + absl::ToDoubleMilliseconds(kLeastSlower) / 2;
+  is_slow_ = was_slow_lately && very_latest.node.cost > as_fast_ms * very_latest.allowed_requests;
+  slow_for_ = was_slow_lately ? slow_for_ + interval.length : absl::ZeroDuration();
+  is_getting_faster_ = is_slow_ && HasGotFasterWithin(std::min(slow_for_, Patience() * 6 / 7));
 }
 
-void ResponseTimeComparison::EndBlock() {
-  const double mean_ms = block_.node.PerRequest();
-  // Neither HAProxy's rounding nor a difference that no client would notice counts against the node.
-  const double margin_ms = kAverageWindow + block_.node.requests * absl::ToDoubleMilliseconds(kLeastSlower);
-  block_.node.cost = std::max(0.0, block_.node.cost - margin_ms);
-  block_.peers.cost = std::max(block_.peers.requests, block_.peers.cost);
-  block_.share = std::max(block_.share, block_.node.requests / (block_.node.requests + block_.peers.requests));
-  is_last_block_slow_ = block_.node.PerRequest() > tolerance_ * block_.peers.PerRequest();
-  const bool is_warm = ++blocks_ > kWarmUpBlocks;
-  has_result_ = has_result_ || is_warm || !is_last_block_slow_;
-  if (is_warm) {
-    comparison_.Add(block_);
-    recent_ms_.push_back(mean_ms);
-    if (recent_ms_.size() > kTrendBlocks) recent_ms_.pop_front();
+bool ResponseTimeComparison::IsWorse() const { return is_slow_ && !is_getting_faster_ && slow_for_ >= Patience(); }
+
+ResponseTimeComparison::Interval ResponseTimeComparison::Latest() const {
+  return SumOfLatest(kTimedAnswers, kTimedPeriod);
+}
+
+ResponseTimeComparison::Interval ResponseTimeComparison::SumOfLatest(double requests, absl::Duration length) const {
+  Interval sum;
+  for (auto interval = intervals_.rbegin(); interval != intervals_.rend(); ++interval) {
+    sum.length += interval->length;
+    sum.node.Add(interval->node);
+    sum.peers.Add(interval->peers);
+    sum.allowed_requests += interval->allowed_requests;
+    if (sum.node.requests >= requests && sum.length >= length) break;
   }
-  block_ = {};
-  block_length_ = absl::ZeroDuration();
+  sum.allowed_requests = std::max(sum.allowed_requests, sum.node.requests);
+  return sum;
 }
 
-bool ResponseTimeComparison::IsGettingFaster() const {
-  if (recent_ms_.size() < kTrendBlocks) return true;
-  const auto middle = recent_ms_.begin() + kTrendBlocks / 2;
-  return std::accumulate(middle, recent_ms_.end(), 0.0) <
-         kFasterPart * std::accumulate(recent_ms_.begin(), middle, 0.0);
+bool ResponseTimeComparison::ExceedsTolerance(const Interval& sum) const {
+  const double peers_ms = std::max(0.0, sum.peers.PerRequest());
+  const double limit_ms = std::max(tolerance_ * peers_ms, peers_ms + absl::ToDoubleMilliseconds(kLeastSlower));
+  return sum.node.cost - rounding_ms_ > limit_ms * sum.allowed_requests;
+}
+
+bool ResponseTimeComparison::HasGotFasterWithin(absl::Duration time) const {
+  const RequestCost later = SumOfLatest(0, time / 2).node;
+  const RequestCost both = SumOfLatest(0, time).node;
+  const RequestCost earlier = {both.requests - later.requests, both.cost - later.cost};
+  return later.PerRequest() < kFasterPart * earlier.PerRequest();
+}
+
+absl::Duration ResponseTimeComparison::Patience() const {
+  const Interval latest = Latest();
+  return latest.node.PerRequest() - latest.peers.PerRequest() >= kVerySlowMs ? kPatienceIfVerySlow : kPatience;
 }
 
 }  // namespace jettyfleet

@@ -1,4 +1,4 @@
-// Decides whether an updated node answers real clients more slowly than its peers, once its JVM has warmed up.
+// Decides whether an updated node answers more slowly than its peers do in the same seconds, or is only warming up.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_RESPONSE_TIME_COMPARISON_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_RESPONSE_TIME_COMPARISON_H_
 
@@ -9,35 +9,50 @@
 
 namespace jettyfleet {
 
-// Joins intervals into blocks, because HAProxy's rounded average says little about a few requests. All costs are in
-// milliseconds.
+// Only the latest answers are judged. A node is worse if it has been slow for a long time and is not getting faster.
+// All costs are in milliseconds.
 class ResponseTimeComparison {
  public:
-  // The node may take `tolerance` times as long as its peers. `past` is as for SequentialComparison.
-  ResponseTimeComparison(double tolerance, const RequestCost& past);
+  struct Interval {
+    absl::Duration length;
+    RequestCost node;
+    RequestCost peers;
+    // The node may take as long in total as its peers would for this many requests. It exceeds the node's requests
+    // while the node gets mostly new sessions, whose first pages are often expensive.
+    double allowed_requests = 0;
+  };
 
-  void Add(const SequentialComparison::Interval& interval, absl::Duration length);
+  // The node may take `tolerance` times as long as its peers. Up to `rounding_ms` of the node's total time can be an
+  // error of measurement.
+  ResponseTimeComparison(double tolerance, double rounding_ms) : tolerance_(tolerance), rounding_ms_(rounding_ms) {}
 
-  bool IsWorse() const { return comparison_.IsWorse() && !IsGettingFaster(); }
-  bool IsDoubtful() const { return is_last_block_slow_ && comparison_.IsDoubtful(); }
-  bool IsSuspect() const { return is_last_block_slow_; }
-  // Returns true once the node was seen to be fast enough, or was watched beyond its warm-up.
+  void Add(const Interval& interval);
+
+  // Returns true if there have been enough answers to compare.
   bool HasResult() const { return has_result_; }
+  bool IsSlow() const { return is_slow_; }
+  bool IsWorse() const;
+  absl::Duration slow_for() const { return slow_for_; }
+  // Returns the sums from which the node is judged.
+  Interval Latest() const;
 
  private:
-  void EndBlock();
-  bool IsGettingFaster() const;
+  Interval SumOfLatest(double requests, absl::Duration length) const;
+  bool ExceedsTolerance(const Interval& sum) const;
+  bool HasGotFasterWithin(absl::Duration time) const;
+  absl::Duration Patience() const;
 
   double tolerance_;
-  SequentialComparison comparison_;
-  SequentialComparison::Interval block_;
-  absl::Duration block_length_;
-  int blocks_ = 0;
-  bool is_last_block_slow_ = false;
+  double rounding_ms_;
+  std::deque<Interval> intervals_;
   bool has_result_ = false;
-  // These are the node's mean response times in the latest blocks after the warm-up.
-  std::deque<double> recent_ms_;
+  bool is_slow_ = false;
+  bool is_getting_faster_ = false;
+  absl::Duration slow_for_;
 };
+
+// A node with fewer answers is not judged by its response time.
+inline constexpr double kFewestTimedAnswers = 12;
 
 }  // namespace jettyfleet
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <cstdint>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -12,75 +13,87 @@ namespace {
 
 // This is a little less than the time between two polls.
 constexpr absl::Duration kShortestInterval = absl::Milliseconds(800);
-
-using CountsByServer = std::map<std::string, v1::ClientCount>;
+// The test traffic is judged on its own if the load balancers have not been read for this long.
+constexpr absl::Duration kLongestWaitForCounters = absl::Seconds(3);
+// HAProxy measures only the server's part of the time that the probe measures. That part is taken to be this large, and
+// the estimate can be wrong by as much.
+constexpr double kServersPartOfProbeTime = 0.75;
 
 // Returns false if a server came or went, or if counters began again, as they do when HAProxy is reloaded.
-bool CountersContinue(const CountsByServer& before, const CountsByServer& now) {
+bool CountersContinue(const std::map<std::string, v1::ClientCount>& before,
+                      const std::map<std::string, v1::ClientCount>& now) {
   return absl::c_equal(before, now, [](const auto& earlier, const auto& later) {
     const v1::ClientCount& a = earlier.second;
     const v1::ClientCount& b = later.second;
-    return earlier.first == later.first && a.has_status_4xx() == b.has_status_4xx() && b.requests() >= a.requests() &&
-           b.errors() >= a.errors() && b.status_4xx() >= a.status_4xx() && b.responses() >= a.responses() &&
+    return earlier.first == later.first && a.has_status_4xx() == b.has_status_4xx() &&
+           a.has_status_3xx() == b.has_status_3xx() && b.requests() >= a.requests() && b.errors() >= a.errors() &&
+           b.status_3xx() >= a.status_3xx() && b.status_4xx() >= a.status_4xx() && b.responses() >= a.responses() &&
            b.balanced() >= a.balanced();
   });
 }
 
-// Returns false for algorithms such as `source`, which send all requests of the probe to the same server.
+// Returns false for algorithms such as `source`, which send all requests of one client to the same server.
 bool SpreadsEachClient(const ServerRef& server) {
   const std::string& algorithm = server.fact->balance();
   return algorithm == "roundrobin" || algorithm == "static-rr" || algorithm == "leastconn" || algorithm == "random";
 }
 
-// The probe does not know where its failures happened, so they are taken from all nodes in proportion.
-void SubtractProbeFailures(double failures, double RealTraffic::*errors, TrafficInterval* interval) {
-  double all = 0;
-  for (const auto& [name, node] : interval->nodes) all += node.real.*errors;
-  if (failures <= 0 || all <= 0) return;
-  for (auto& [name, node] : interval->nodes) node.real.*errors *= std::max(0.0, 1 - failures / all);
+double SumOverNodes(const TrafficInterval& interval, double RequestCounts::*count) {
+  double sum = 0;
+  for (const auto& [name, node] : interval.nodes) sum += node.counts.*count;
+  return sum;
 }
 
-// `balanced` has each node's requests that nothing had bound to it.
-void SubtractProbeRequests(const ProbeShare& probe, const std::map<std::string, double>& balanced,
-                           bool spreads_each_client, TrafficInterval* interval) {
-  const auto subtract = [&probe](double requests, NodeTraffic* node) {
-    node->real.requests -= requests;
-    node->real.time_ms -= requests * probe.usual_ms;
-    node->real.status_4xx = std::max(0.0, node->real.status_4xx - std::max(0.0, requests) * probe.part_expecting_4xx);
-  };
-  double unplaced = probe.requests;
-  for (const auto& [name, requests] : probe.by_node) {
-    subtract(requests, &interval->nodes.at(name));
-    unplaced -= requests;
+void AddPlacedTestRequests(const ProbeShare& probe, TrafficInterval* interval) {
+  for (const auto& [name, probed] : probe.by_node) {
+    interval->nodes[name].counts.Add({.test_requests = probed.requests,
+                                      .test_failures = probed.failures,
+                                      .test_answers = probed.answers,
+                                      .test_time_ms = probed.time_ms});
   }
-  // The probe's other requests are either among those that a stick table has bound, or among the balanced ones.
-  std::map<std::string, double> bound;
+}
+
+// Takes `failures` of the probe from the `errors` of all nodes in proportion, and returns how many were not there.
+// Failures whose node is still unknown are taken to have happened where HAProxy has counted them.
+double SubtractProbeFailures(double failures, double RequestCounts::*errors, TrafficInterval* interval) {
+  const double all = SumOverNodes(*interval, errors);
+  const double found = std::min(all, failures);
+  if (found <= 0) return std::max(0.0, failures);
+  const double unplaced = interval->test_failures - SumOverNodes(*interval, &RequestCounts::test_failures);
+  for (auto& [name, node] : interval->nodes) {
+    const double share = node.counts.*errors / all;
+    node.counts.*errors -= found * share;
+    node.counts.test_failures += std::clamp(unplaced, 0.0, found) * share;
+  }
+  return failures - found;
+}
+
+// Counts the probe's requests whose node is unknown where they most likely went.
+void PlaceRemainingTestRequests(const ProbeShare& probe, bool spreads_each_client, TrafficInterval* interval) {
+  const double unplaced = probe.requests - SumOverNodes(*interval, &RequestCounts::test_requests);
+  // These requests are either among those that a stick table has bound, or among the balanced ones.
+  const auto bound = [](const RequestCounts& counts) {
+    return std::max(0.0, counts.bound_requests - counts.test_requests);
+  };
+  const auto balanced = [](const RequestCounts& counts) { return counts.requests - counts.bound_requests; };
   double all_bound = 0;
   double all_balanced = 0;
   for (const auto& [name, node] : interval->nodes) {
-    bound[name] = std::max(0.0, node.real.requests - balanced.at(name));
-    all_bound += bound[name];
-    all_balanced += balanced.at(name);
+    all_bound += bound(node.counts);
+    all_balanced += balanced(node.counts);
   }
   const bool is_bound = all_bound > 0 && all_bound >= unplaced / 2;
   const double all = is_bound ? all_bound : all_balanced;
   for (auto& [name, node] : interval->nodes) {
-    const double own = is_bound ? bound.at(name) : balanced.at(name);
+    const double own = is_bound ? bound(node.counts) : balanced(node.counts);
     const double likely = all > 0 ? unplaced * own / all : 0;
     const double certain = spreads_each_client && !is_bound ? likely : std::clamp(unplaced - (all - own), 0.0, own);
-    node.requests_at_most = node.real.requests - std::min(likely, certain);
-    subtract(likely, &node);
+    node.requests_at_most = node.counts.requests - node.counts.test_requests - std::min(likely, certain);
+    node.counts.test_requests += likely;
   }
 }
 
 }  // namespace
-
-void RealTraffic::Add(const RealTraffic& other) {
-  requests += other.requests;
-  status_4xx += other.status_4xx;
-  status_5xx += other.status_5xx;
-  time_ms += other.time_ms;
-}
 
 std::vector<ServerRef> ServersWithStatuses(const ClusterView& view, const std::string& resource) {
   std::vector<ServerRef> servers = ServersFor(view, resource, /*node=*/"");
@@ -103,54 +116,119 @@ double ResponseTimeBetween(const v1::ClientCount& before, const v1::ClientCount&
 }
 
 std::optional<TrafficInterval> TrafficMeter::Read(const ClusterView& view, const std::string& resource,
-                                                  const TrafficView& traffic, absl::Time now) {
+                                                  const std::vector<std::string>& nodes, const TrafficView& traffic,
+                                                  absl::Time now) {
   const std::vector<ServerRef> servers = ServersWithStatuses(view, resource);
-  if (servers.empty()) return std::nullopt;
-  absl::Time read_at = absl::InfiniteFuture();
-  for (const ServerRef& server : servers) read_at = std::min(read_at, server.lb->fresh.lb_servers);
-  // Only counters that have just arrived fit the probe's counts. Those of the first call may be of any age.
-  const absl::Time read_before = std::exchange(counters_read_at_, read_at);
-  const bool has_just_arrived = read_at > read_before && read_before != absl::InfinitePast();
-  if (!has_just_arrived || now - last_.at < kShortestInterval) return std::nullopt;
+  const bool has_counters = HaveCountersJustArrived(servers);
+  // The second case is a clock that was set back.
+  if (interval_began_at_ == absl::InfinitePast() || now < interval_began_at_) interval_began_at_ = now;
+  TrafficInterval interval;
+  interval.length = now - interval_began_at_;
+  const bool is_first_reading = has_counters && server_counts_.empty();
+  const absl::Duration shortest = has_counters || servers.empty() ? kShortestInterval : kLongestWaitForCounters;
+  if (interval.length < shortest && !is_first_reading) return std::nullopt;
+  interval_began_at_ = now;
 
-  Reading reading{.at = now, .by_server = {}, .probe = ProbeCountsOf(traffic)};
-  for (const ServerRef& server : servers) reading.by_server[server.Name()] = server.fact->clients();
-  const Reading before = std::exchange(last_, std::move(reading));
-  if (!CountersContinue(before.by_server, last_.by_server)) return std::nullopt;
-  ProbeShare probe = ProbeShareBetween(before.probe, last_.probe, servers);
-  probe.part_expecting_4xx = PartExpecting4xx(TrafficOf(view.description, resource).traffic);
-  return IntervalBetween(before, last_, std::move(probe), servers);
+  const ProbeCounts probe_before = std::exchange(probe_counts_, ProbeCountsOf(traffic));
+  const ProbeShare probe =
+      ProbeShareBetween(probe_before, probe_counts_, nodes, ServersFor(view, resource, /*node=*/""));
+  interval.test_requests = probe.requests;
+  interval.test_failures = probe.failures;
+  interval.test_timeouts = probe.timeouts;
+  for (const std::string& node : nodes) interval.nodes.try_emplace(node);
+  AddPlacedTestRequests(probe, &interval);
+
+  const CountsByServer before = std::exchange(server_counts_, {});
+  if (!has_counters) return interval;
+  for (const ServerRef& server : servers) server_counts_[server.Name()] = server.fact->clients();
+  if (!CountersContinue(before, server_counts_)) return interval;
+  AddServerCounts(before, servers, &interval);
+  SubtractProbe(probe, TrafficOf(view.description, resource).traffic, absl::c_all_of(servers, SpreadsEachClient),
+                &interval);
+  return interval;
 }
 
-TrafficInterval TrafficMeter::IntervalBetween(const Reading& before, const Reading& now, ProbeShare probe,
-                                              const std::vector<ServerRef>& servers) {
-  TrafficInterval interval;
-  interval.length = now.at - before.at;
-  std::map<std::string, double> balanced;
+// Only counters that have just arrived fit the probe's counts. Those of the first call may be of any age.
+bool TrafficMeter::HaveCountersJustArrived(const std::vector<ServerRef>& servers) {
+  if (servers.empty()) return false;
+  absl::Time read_at = absl::InfiniteFuture();
+  for (const ServerRef& server : servers) read_at = std::min(read_at, server.lb->fresh.lb_servers);
+  const absl::Time read_before = std::exchange(counters_read_at_, read_at);
+  return read_at > read_before && read_before != absl::InfinitePast();
+}
+
+void TrafficMeter::AddServerCounts(const CountsByServer& before, const std::vector<ServerRef>& servers,
+                                   TrafficInterval* interval) {
+  interval->has_real_counts = true;
+  std::map<std::string, double> responses_by_node;
   for (const ServerRef& server : servers) {
-    const v1::ClientCount& earlier = before.by_server.at(server.Name());
-    const v1::ClientCount& later = now.by_server.at(server.Name());
-    const RealTraffic counted = {.requests = static_cast<double>(later.requests() - earlier.requests()),
-                                 .status_4xx = static_cast<double>(later.status_4xx() - earlier.status_4xx()),
-                                 .status_5xx = static_cast<double>(later.errors() - earlier.errors()),
-                                 .time_ms = ResponseTimeBetween(earlier, later)};
-    NodeTraffic& node = interval.nodes[server.node];
-    node.real.Add(counted);
+    const v1::ClientCount& earlier = before.at(server.Name());
+    const v1::ClientCount& later = server.fact->clients();
+    const auto growth = [&](uint64_t (v1::ClientCount::*count)() const) {
+      return static_cast<double>((later.*count)() - (earlier.*count)());
+    };
+    const double requests = growth(&v1::ClientCount::requests);
+    const double responses = growth(&v1::ClientCount::responses);
+    NodeTraffic& node = interval->nodes[server.node];
+    node.counts.Add({.requests = requests,
+                     .bound_requests = requests - std::min(requests, growth(&v1::ClientCount::balanced)),
+                     .status_3xx = growth(&v1::ClientCount::status_3xx),
+                     .status_4xx = growth(&v1::ClientCount::status_4xx),
+                     .status_5xx = growth(&v1::ClientCount::errors),
+                     .time_ms = ResponseTimeBetween(earlier, later)});
     node.average_ms = std::max<double>(node.average_ms, later.response_ms());
-    node.is_disabled = node.is_disabled && server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
-    node.is_down = node.is_down && server.fact->is_down() == v1::ANSWER_YES;
-    balanced[server.node] += static_cast<double>(later.balanced() - earlier.balanced());
-    interval.has_details = interval.has_details && later.has_status_4xx();
-    all_requests_ += counted.requests;
+    node.open_requests += server.fact->current_sessions();
+    if (later.has_responses()) node.unanswered += requests - responses;
+    const bool is_first_server = !responses_by_node.contains(server.node);
+    const bool is_in_maint = server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
+    node.is_disabled = (is_first_server || node.is_disabled) && is_in_maint;
+    node.is_down = (is_first_server || node.is_down) && server.fact->is_down() == v1::ANSWER_YES;
+    responses_by_node[server.node] += responses;
+    interval->has_details = interval->has_details && later.has_status_4xx();
+    interval->has_3xx = interval->has_3xx && later.has_status_3xx();
   }
+  for (const auto& [name, responses] : responses_by_node) {
+    NodeTraffic& node = interval->nodes.at(name);
+    // What was typical of a node before its restart is not typical afterwards.
+    if (node.is_disabled) slow_answers_by_node_.erase(name);
+    node.counts.slow_answers = slow_answers_by_node_[name].Add(responses, node.counts.time_ms) ? 1 : 0;
+  }
+}
+
+void TrafficMeter::SubtractProbe(const ProbeShare& probe, const v1::TrafficDescription& described,
+                                 bool spreads_each_client, TrafficInterval* interval) {
+  all_requests_ += SumOverNodes(*interval, &RequestCounts::requests);
   probe_requests_ += probe.requests;
   // If the probe has sent far more than was counted, traffic.url leads to another backend or load balancer.
-  if (probe_requests_ > 1.2 * all_requests_ + probe.requests) probe = {};
-  interval.probe_requests = probe.requests;
-  SubtractProbeRequests(probe, balanced, absl::c_all_of(servers, SpreadsEachClient), &interval);
-  SubtractProbeFailures(probe.status_4xx, &RealTraffic::status_4xx, &interval);
-  SubtractProbeFailures(probe.other_failures, &RealTraffic::status_5xx, &interval);
-  return interval;
+  if (probe_requests_ > 1.2 * all_requests_ + probe.requests) {
+    for (auto& [name, node] : interval->nodes) node.requests_at_most = node.counts.requests;
+    return;
+  }
+  const double all_bound = SumOverNodes(*interval, &RequestCounts::bound_requests);
+  const bool is_probe_bound = all_bound > 0 && all_bound >= probe.requests / 2;
+  PlaceRemainingTestRequests(probe, spreads_each_client, interval);
+  for (auto& [name, node] : interval->nodes) {
+    RequestCounts& counts = node.counts;
+    const double sent = std::max(0.0, counts.test_requests);
+    const double probe_ms = counts.test_time_ms + (counts.test_requests - counts.test_answers) * probe.usual_ms;
+    counts.requests -= counts.test_requests;
+    if (is_probe_bound) counts.bound_requests -= counts.test_requests;
+    // An algorithm such as `source` binds every client, although HAProxy counts its requests as balanced.
+    if (!spreads_each_client) counts.bound_requests = counts.requests;
+    counts.time_ms -= kServersPartOfProbeTime * probe_ms;
+    counts.time_error_ms = kServersPartOfProbeTime * probe_ms;
+    counts.status_3xx = std::max(0.0, counts.status_3xx - sent * PartExpectingStatus(described, 3));
+    counts.status_4xx = std::max(0.0, counts.status_4xx - sent * PartExpectingStatus(described, 4));
+  }
+  const double status_5xx = probe.failures - probe.status_4xx - probe.timeouts;
+  early_4xx_ = std::min(probe.status_4xx,
+                        SubtractProbeFailures(probe.status_4xx + early_4xx_, &RequestCounts::status_4xx, interval));
+  early_5xx_ =
+      std::min(status_5xx, SubtractProbeFailures(status_5xx + early_5xx_, &RequestCounts::status_5xx, interval));
+  for (auto& [name, node] : interval->nodes) {
+    const double balanced = std::max(0.0, node.counts.requests - node.counts.bound_requests);
+    node.counts.bound_4xx = std::max(0.0, std::round(node.counts.status_4xx - balanced));
+  }
 }
 
 }  // namespace jettyfleet

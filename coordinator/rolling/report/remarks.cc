@@ -84,30 +84,11 @@ void RemarkOnPredictions(const Operation& operation, RemarkList* remarks) {
   }
 }
 
-// Returns the nodes that finished without the check of their response time, because a restart of the coordinator had
-// lost the measurement from before their change.
-std::vector<std::string> NodesWithLostLatencyBaseline(const Operation& operation, const v1::TrafficSummary& traffic) {
-  std::vector<std::string> nodes;
-  if (operation.resumes == 0 || operation.spec.budget().slower_percent() == 0 || traffic.requests() == 0) return nodes;
-  for (const NodeRun& run : operation.visits) {
-    const bool was_changed = run.ended && run.report.step() == v1::NODE_STEP_DONE && operation.Touched(run.node);
-    const bool began_before_restart = run.Entered(v1::NODE_STEP_BASELINE) < operation.resumed_at;
-    if (was_changed && began_before_restart && run.report.baseline().requests() == 0) nodes.push_back(run.node);
-  }
-  return nodes;
-}
-
 void RemarkOnMonitoringGaps(const Operation& operation, const v1::TrafficSummary& traffic, RemarkList* remarks) {
   if (operation.resumes > 0) {
     AppendRemark(remarks, v1::REMARK_CODE_COORDINATOR_RESTARTED, "the coordinator was restarted during the operation (",
                  FormatOccurrences(operation.resumes),
                  "), so the traffic counts omit the requests sent before the restart");
-  }
-  if (const std::vector<std::string> nodes = NodesWithLostLatencyBaseline(operation, traffic); !nodes.empty()) {
-    AppendRemark(remarks, v1::REMARK_CODE_RESPONSE_TIME_NOT_CHECKED, "--budget-slower was not checked on ",
-                 absl::StrJoin(nodes, ", "),
-                 ", because the baseline response times were lost when the coordinator restarted; compare the response "
-                 "times manually");
   }
   if (operation.alerts_unwatched.has_value()) remarks->push_back(UnwatchedAlertsRemark(*operation.alerts_unwatched));
   if (operation.cut_offs > 0) {
@@ -193,7 +174,7 @@ void RemarkOnOutcome(const Operation& operation, v1::OperationState outcome, con
                  "the running release was not verified over HTTP, because the description has no health.version");
   }
   const bool omits_rollback = outcome == v1::OPERATION_STATE_FAILED && operation.policy.changes_release() &&
-                              operation.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK &&
+                              ActionOnFailure(operation) == v1::ON_FAILURE_ROLLBACK &&
                               (HasRepairFailed(operation) || StoppedAfterRepairs(operation));
   if (omits_rollback) {
     AppendRemark(

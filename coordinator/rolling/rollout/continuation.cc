@@ -7,6 +7,7 @@
 #include "absl/strings/str_join.h"
 #include "common/result_codes.h"
 #include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
 namespace {
@@ -15,7 +16,7 @@ constexpr char kPart[] = "-part";
 constexpr char kTry[] = "-try";
 
 bool Pauses(const Operation& rollout, v1::OperationState outcome) {
-  return outcome == v1::OPERATION_STATE_FAILED && rollout.spec.rollout().on_failure() == v1::ON_FAILURE_PAUSE;
+  return outcome == v1::OPERATION_STATE_FAILED && ActionOnFailure(rollout) == v1::ON_FAILURE_PAUSE;
 }
 
 std::vector<std::string> NodesLeft(const Operation& rollout) {

@@ -1,5 +1,7 @@
 #include "coordinator/rolling/rollout/kept_out.h"
 
+#include <algorithm>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/hold/leases.h"
@@ -29,6 +31,10 @@ bool IsReleaseSuspect(const Operation& operation) {
   });
 }
 
+bool WasFoundWorse(const Operation& operation, const std::string& node) {
+  return operation.stop.has_value() && absl::c_linear_search(operation.stop->worse_nodes(), node);
+}
+
 bool IsKeptOut(const Operation& operation, const std::string& node) {
   if (operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, node)) return true;
   // The lease was neither renewed nor ended if the agent of its load balancer was not connected.
@@ -56,10 +62,13 @@ bool KeepsAddressesAway(const Operation& operation, const v1::ClusterDescription
          (!run.HasReached(v1::NODE_STEP_HTTP_READY) || test != SmokeState::kCleared);
 }
 
-std::vector<const NodeVisit*> NodesUpdatedLast(const Operation& operation) {
+std::vector<const NodeVisit*> NodesToWithdraw(const Operation& operation) {
   std::vector<const NodeVisit*> runs;
+  const auto is_worse = [&operation](const NodeVisit& run) { return WasFoundWorse(operation, run.node); };
+  const auto worse = std::find_if(operation.visits.rbegin(), operation.visits.rend(), is_worse);
   for (const NodeVisit& run : operation.visits) {
     if (!MayHaveChanged(operation, run.node)) continue;
+    if (worse != operation.visits.rend() && run.Group() != worse->Group()) continue;
     if (!runs.empty() && runs.front()->Group() != run.Group()) runs.clear();
     runs.push_back(&run);
   }

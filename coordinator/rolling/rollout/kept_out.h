@@ -22,8 +22,11 @@ std::vector<std::string> NodesKeptOut(const Operation& operation);
 // Returns true if virtual IPs have to stay away from the node when the stopped operation ends.
 bool KeepsAddressesAway(const Operation& operation, const v1::ClusterDescription& description, const NodeVisit& run);
 
-// Returns the nodes of the last group in which a release was switched.
-std::vector<const NodeVisit*> NodesUpdatedLast(const Operation& operation);
+// Returns true if the comparison of `node` with the other nodes has stopped the operation.
+bool WasFoundWorse(const Operation& operation, const std::string& node);
+
+// Returns the group of the node that was found worse, or else the latest group whose release was changed.
+std::vector<const NodeVisit*> NodesToWithdraw(const Operation& operation);
 
 // Describes the quarantine of `resource` on a node that the ended operation has left out of rotation. Its problem is
 // empty if nothing is known against the node, which then returns as soon as it passes its tests.

@@ -128,6 +128,7 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   *back->mutable_bake() = ToProto(std::min(FromProto(back->bake()), kLongestBakeBack));
   *spec.mutable_baseline() = ToProto(std::min(FromProto(spec.baseline()), kLongestBaselineBack));
   spec.clear_nodes();
+  spec.clear_start_deadline();
   // What it goes back to was good before: it is compared with nothing that is being taken back.
   spec.mutable_budget()->set_slower_percent(0);
   TakeBack(rollout, &spec);
@@ -178,7 +179,7 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
 
 bool WantsRollback(const Operation& rollout) {
   return rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_FAILED &&
-         rollout.spec.rollout().on_failure() == v1::ON_FAILURE_ROLLBACK && !HasRepairFailed(rollout) &&
+         ActionOnFailure(rollout) == v1::ON_FAILURE_ROLLBACK && !HasRepairFailed(rollout) &&
          !StoppedAfterRepairs(rollout) && RollbackOf(rollout).ok();
 }
 

@@ -93,7 +93,20 @@ absl::Time WatchedUntil(const Operation& operation) {
   if (operation.visits.empty() || operation.Current() != nullptr) {
     return absl::InfinitePast();
   }
-  return WatchedSince(operation) + FromProto(operation.spec.rollout().bake());
+  // A rollback goes on at once while the release that it removes still has clients on other nodes.
+  const bool is_urgent = operation.policy.release == Policy::Release::kPrevious && !operation.policy.compares_traffic &&
+                         !operation.AllVisited();
+  return WatchedSince(operation) + (is_urgent ? absl::ZeroDuration() : FromProto(operation.spec.rollout().bake()));
+}
+
+bool IsStopInconclusive(const Operation& operation) {
+  return operation.stop.has_value() &&
+         (operation.stop->during_site_problem() || operation.stop->code() == v1::RESULT_CODE_STILL_STARTING);
+}
+
+v1::OnFailure ActionOnFailure(const Operation& operation) {
+  const v1::OnFailure requested = operation.spec.rollout().on_failure();
+  return requested == v1::ON_FAILURE_ROLLBACK && IsStopInconclusive(operation) ? v1::ON_FAILURE_PAUSE : requested;
 }
 
 std::size_t CanaryCount(const v1::RolloutSpec& rollout) {
@@ -166,8 +179,7 @@ bool IsAborted(const Operation& operation) {
 }
 
 bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {
-  const v1::RolloutSpec& rollout = operation.spec.rollout();
-  if (!operation.policy.changes_release() || rollout.on_failure() != v1::ON_FAILURE_ROLLBACK) return false;
+  if (!operation.policy.changes_release() || ActionOnFailure(operation) != v1::ON_FAILURE_ROLLBACK) return false;
   const bool fails = operation.stop.has_value() && !IsAborted(operation);
   return fails && !HasRepairFailed(operation) && MayHaveChanged(operation, visit.node) &&
          HasChanged(PartChangesOnNode(operation, visit.node));

@@ -34,6 +34,13 @@ absl::Time WatchedUntil(const Operation& operation);
 // Returns when the bake of the last node began. It begins again after the coordinator's restart.
 absl::Time WatchedSince(const Operation& operation);
 
+// Returns true if the operation has stopped for a reason that says nothing against its release: the entire site had a
+// problem, or the release was still starting.
+bool IsStopInconclusive(const Operation& operation);
+
+// Returns what follows if the operation fails. After an inconclusive stop it pauses instead of rolling back.
+v1::OnFailure ActionOnFailure(const Operation& operation);
+
 // How many nodes are visited before all others.
 std::size_t CanaryCount(const v1::RolloutSpec& rollout);
 

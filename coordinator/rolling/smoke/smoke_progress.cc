@@ -60,6 +60,12 @@ Trial TrialFor(const Operation& operation, const std::string& node, const std::s
   });
   // A node that may have a failed release already says nothing about the test.
   if (is_suspect && has_any_passed) return {};
+  // A restart cures nothing by itself, so a node from quarantine is tested even if no other node could try the test.
+  const bool was_in_quarantine = operation.HasSent(v1::ActionIssued::ROLE_TAKE_OVER, node);
+  const bool has_any_other_tried = absl::c_any_of(operation.actions, [&node](const IssuedAction& action) {
+    return action.action.run_smoke_test().is_trial() && action.node != node;
+  });
+  if (was_in_quarantine && !operation.policy.changes_release() && !has_any_other_tried) return {};
   const IssuedAction* const own = operation.LastAttempt(SmokeTrialPurpose(operation, node, resource));
   if (own != nullptr && own->Answered(v1::ActionResult::OUTCOME_DONE) && !HasPassedSmokeTest(own->result)) {
     return {TrialResult::kDoesNotWork,
@@ -113,7 +119,13 @@ Clearance ClearanceOf(const Operation& operation, const v1::ClusterDescription& 
                       const std::string& resource, v1::Answer is_healthy) {
   NodeEvidence evidence{.is_healthy = is_healthy, .test = DueSmokeTest(operation, description, node, resource)};
   if (evidence.test.has_value()) {
-    evidence.attempts = ToSmokeAttempts(operation, operation.Attempts(SmokeTestPurpose(operation, node, resource)));
+    std::vector<const IssuedAction*> attempts = operation.Attempts(SmokeTestPurpose(operation, node, resource));
+    const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, node);
+    const absl::Time discarded_at = run == nullptr ? absl::InfinitePast() : run->Reached(v1::NODE_STEP_TEST_DISCARDED);
+    std::erase_if(attempts, [discarded_at](const IssuedAction* attempt) {
+      return attempt->ended && attempt->ended_at <= discarded_at && !HasPassedSmokeTest(attempt->result);
+    });
+    evidence.attempts = ToSmokeAttempts(operation, attempts);
     if (evidence.test->is_implicit) evidence.trial = TrialFor(operation, node, resource).result;
   }
   return MayHaveClients(evidence);

@@ -1,6 +1,10 @@
 #include "coordinator/rolling/steps/await_recovery.h"
 
+#include <string>
+
+#include "absl/strings/str_cat.h"
 #include "coordinator/rolling/node/deadlines.h"
+#include "coordinator/rolling/node/first_start.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/node/return_wait.h"
 
@@ -18,7 +22,11 @@ bool IsMilestoneReachedOrNotExpected(const NodeRun& run, v1::NodeStep milestone,
 StepResult AwaitRecovery(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
   if (IsMilestoneReachedOrNotExpected(run, run.step, *context)) return StepResult::Done();
-  return StepResult::Waiting(WaitsFor(context->op, context->view, run));
+  RETURN_UNLESS_DONE(FollowFirstStart(run, context));
+  const std::string log = DescribeStartingLog(run, /*lines=*/1, *context);
+  if (log.empty() || !IsStillStarting(run, *context))
+    return StepResult::Waiting(WaitsFor(context->op, context->view, run));
+  return StepResult::Waiting(absl::StrCat("the new release to finish starting", log));
 }
 
 }  // namespace

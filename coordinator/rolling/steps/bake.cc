@@ -1,6 +1,5 @@
 #include "coordinator/rolling/steps/bake.h"
 
-#include <algorithm>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,9 +10,9 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/node/site_wait.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
-#include "coordinator/rolling/traffic/budget.h"
 
 namespace jettyfleet {
 namespace {
@@ -27,14 +26,16 @@ std::vector<const NodeRun*> NodesToWatchDuringBake(const Operation& operation) {
   return runs;
 }
 
-// Returns true if a report made during the bake time shows that the application fails its health check on the node, or
-// serves the wrong release.
+// Returns true if a report made during the bake time shows that the application has stopped on the node, or serves the
+// wrong release. A failed health check of a running application is left to the comparison of nodes, where there is one.
 bool HasStoppedAnswering(const NodeRun& run, const Application& application, const StepContext& context) {
   const HostView* const host = ConnectedNode(context.view, run.node);
   if (host == nullptr || host->fresh.http < WatchedSince(context.op)) return false;
   if (!SeenOf(run, application).instance_went_to.empty()) return false;
-  return HttpHealthy(*host, *application.resource) == v1::ANSWER_NO ||
-         (application.is_own && ServesRelease(context.op, *application.resource, *host) == v1::ANSWER_NO);
+  if (application.is_own && ServesRelease(context.op, *application.resource, *host) == v1::ANSWER_NO) return true;
+  const bool is_compared = context.op.policy.compares_traffic && context.op.policy.has_error_budget &&
+                           UnitActive(*host, *application.resource) == v1::ANSWER_YES;
+  return !is_compared && HttpHealthy(*host, *application.resource) == v1::ANSWER_NO;
 }
 
 StepResult CheckHealthDuringBake(const NodeRun& run, const StepContext& context) {
@@ -47,39 +48,32 @@ StepResult CheckHealthDuringBake(const NodeRun& run, const StepContext& context)
   return StepResult::Done();
 }
 
-// Returns Done once the bake time, which ends at `end`, is over and needs no extension.
-StepResult AwaitEndOfBake(const std::vector<const NodeRun*>& runs, absl::Time end, const StepContext& context) {
+// The first nodes are watched for the full time because the release is new, and the last ones because nothing watches
+// them afterwards.
+bool MayEndEarly(const StepContext& context) {
   const Operation& operation = context.op;
-  const TrafficView& traffic = context.input.traffic;
-  const std::optional<AwaitedRealTraffic>& awaited = traffic.real_traffic_awaits;
-  if (awaited.has_value() && context.now < end + kLongerForRealTraffic) {
-    return StepResult::Watching(awaited->is_suspect
-                                    ? "real traffic, to see whether a difference from the other nodes is chance"
-                                    : "real traffic")
+  const bool is_first_group = operation.visits.front().Group() == operation.visits.back().Group();
+  return operation.spec.rollout().bake_may_end_early() && !is_first_group && !operation.AllVisited() &&
+         context.input.traffic.are_latest_nodes_proven && context.now >= WatchedSince(operation) + kShortestBake;
+}
+
+// Returns Done once the bake time, which ends at `end`, is over and needs no extension.
+StepResult AwaitEndOfBake(const std::vector<const NodeRun*>& runs, absl::Time end, StepContext* context) {
+  const Operation& operation = context->op;
+  const bool is_over_anyway = operation.audit_began_at != absl::InfinitePast() || !operation.paused_by.empty();
+  if (!is_over_anyway) RETURN_UNLESS_DONE(AwaitHealthySite(WatchedSince(operation), context));
+  const std::optional<AwaitedRealTraffic>& awaited = context->input.traffic.real_traffic_awaits;
+  if (awaited.has_value() && context->now < end + awaited->longest) {
+    return StepResult::Watching(awaited->what)
         .WithNode(awaited->node)
         .WithProgress(awaited->requests, awaited->needed, "requests")
-        .Until(end + kLongerForRealTraffic);
+        .Until(end + awaited->longest);
   }
-  if (context.now < end) {
-    return StepResult::Watching(runs.size() == 1 ? "its health during the bake time"
-                                                 : "the nodes' health during the bake time")
-        .WithNode(runs.size() == 1 ? runs.front()->node : "")
-        .Until(end);
-  }
-  for (const NodeRun* const run : runs) {
-    if (SlowerThanBefore(operation, traffic, *run, /*is_over=*/true).has_value()) {
-      return StepResult::Waiting("its responses to get faster, as it may still be warming up")
-          .WithNode(run->node)
-          .Until(WatchedSince(operation) + kWarmUpTime);
-    }
-    // A slow node gives few responses, so the bake time is extended until there are enough to compare latencies.
-    if (HasTooFewAnswers(operation, traffic, *run) && context.now < end + kLongerForAnswers) {
-      return StepResult::Waiting("enough test responses to compare response times")
-          .WithNode(run->node)
-          .Until(end + kLongerForAnswers);
-    }
-  }
-  return StepResult::Done();
+  if (context->now >= end || MayEndEarly(*context)) return StepResult::Done();
+  return StepResult::Watching(runs.size() == 1 ? "its health during the bake time"
+                                               : "the nodes' health during the bake time")
+      .WithNode(runs.size() == 1 ? runs.front()->node : "")
+      .Until(end);
 }
 
 StepResult WatchNodesForBakeTime(StepContext* context) {
@@ -89,14 +83,8 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   if (end == absl::InfinitePast() || AwaitsMoreRepairs(operation, context->view)) return StepResult::Done();
   context->WakeAt(end);
   const std::vector<const NodeRun*> runs = NodesToWatchDuringBake(operation);
-  const bool are_bake_and_warm_up_over = context->now >= std::max(end, WatchedSince(operation) + kWarmUpTime);
-  for (const NodeRun* const run : runs) {
-    const std::optional<std::string> slower =
-        SlowerThanBefore(operation, context->input.traffic, *run, are_bake_and_warm_up_over);
-    if (slower.has_value()) return StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *slower);
-  }
-  StepResult waiting = AwaitEndOfBake(runs, end, *context);
-  if (waiting.done()) return waiting;
+  StepResult waiting = AwaitEndOfBake(runs, end, context);
+  if (waiting.done() || waiting.failed()) return waiting;
   if (context->now >= end) context->WakeAt(context->now + kGatePoll);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll);
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);

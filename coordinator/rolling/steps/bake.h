@@ -1,5 +1,5 @@
-// Watches the nodes that have just returned until the rollout's bake time is over, before the next ones leave. Fails if
-// an application on them fails its health check, or responds more slowly than the latency budget allows.
+// Watches the nodes that have just returned until the rollout's bake time is over, before the next ones leave. The time
+// is extended while the comparison with the other nodes is undecided, or the entire site has a problem.
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_STEPS_BAKE_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_STEPS_BAKE_H_
 

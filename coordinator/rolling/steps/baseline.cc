@@ -17,6 +17,7 @@
 #include "coordinator/rolling/node/leftover_survey.h"
 #include "coordinator/rolling/node/node_traffic.h"
 #include "coordinator/rolling/node/prediction_fetch.h"
+#include "coordinator/rolling/node/site_wait.h"
 #include "coordinator/rolling/prediction/predicted_harm.h"
 #include "coordinator/rolling/traffic/budget.h"
 
@@ -57,8 +58,8 @@ absl::Time TrafficBaselineEndsAt(const NodeRun& run, const Operation& operation)
   return BaselineSince(operation, run) + (is_repeated ? std::min(length, kBaselineAgain) : length);
 }
 
-// Returns true if the first node's baseline has reached its full length, counted from the start of staging. The number
-// of requests shows that the probe ran for that long, which it does only on a healthy cluster.
+// Returns true if the first node's baseline has reached its full length, counted from the start of staging. The probe
+// runs that early only on a healthy cluster.
 bool WasMeasuredDuringStaging(const NodeRun& run, const StepContext& context) {
   const Operation& operation = context.op;
   if (BaselineWindow(operation, run) != kFirstBaselineWindow) return false;
@@ -66,10 +67,7 @@ bool WasMeasuredDuringStaging(const NodeRun& run, const StepContext& context) {
   const bool began_early_enough = absl::c_any_of(operation.actions, [&](const IssuedAction& action) {
     return action.action.has_stage_archive() && action.issued_at + length <= context.now;
   });
-  const v1::TrafficSummary* const measured = FeltIn(context.input.traffic.windows, kFirstBaselineWindow);
-  if (!began_early_enough || measured == nullptr) return false;
-  const uint32_t rate = TrafficOf(context.view.description, operation.spec.resource()).traffic.requests_per_second();
-  return rate > 0 && absl::Seconds(measured->requests()) / rate >= length;
+  return began_early_enough && context.input.traffic.sending_for >= length;
 }
 
 StepResult AwaitTrafficBaseline(const NodeRun& run, absl::Time end, StepContext* context) {
@@ -130,6 +128,7 @@ StepResult TakeBaseline(const NodeRun& run, StepContext* context) {
   if (traffic.ends_decision()) return traffic;
   const absl::Time end = TrafficBaselineEndsAt(run, context->op);
   RETURN_UNLESS_DONE(AwaitTrafficBaseline(run, end, context));
+  RETURN_UNLESS_DONE(AwaitHealthySite(context->op.Since(run, v1::NODE_STEP_BASELINE), context));
   // The deadline counts from the start of this step at the earliest, because the traffic measurement may have begun
   // with the previous node's return and be over already.
   const absl::Time deadline =

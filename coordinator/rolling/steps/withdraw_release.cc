@@ -20,7 +20,7 @@ bool IsAnotherNodeKeptOut(const std::vector<const NodeRun*>& group, const Operat
 StepResult WithdrawSuspectRelease(StepContext* context) {
   const Operation& operation = context->op;
   if (!IsReleaseSuspect(operation) || operation.audit_began_at != absl::InfinitePast()) return StepResult::Done();
-  const std::vector<const NodeRun*> runs = NodesUpdatedLast(operation);
+  const std::vector<const NodeRun*> runs = NodesToWithdraw(operation);
   if (IsAnotherNodeKeptOut(runs, operation)) return StepResult::Done();
   StepResult all = StepResult::Done();
   for (const NodeRun* const run : runs) {

@@ -5,7 +5,6 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/traffic_failures.h"
 #include "coordinator/fleet/view.h"
@@ -46,11 +45,15 @@ std::optional<std::string> OverspentByClients(const Operation& operation, const 
   const bool is_judged = budget.has_client_errors() || !operation.policy.injects_fault;
   const uint32_t most = budget.has_client_errors() ? budget.client_errors() : kClientErrors;
   if (!is_judged || all == traffic.clients.end() || all->second.unusual() <= most) return std::nullopt;
+  // Where nodes are compared, the default budget is only for what their absence has cost.
+  uint64_t of_absence = 0;
+  for (const auto& [resource, cost] : traffic.cost_of_absence) of_absence += cost.client_errors;
+  if (!budget.has_client_errors() && !traffic.cost_of_absence.empty() && of_absence <= most) return std::nullopt;
   const v1::ClientsReport& felt = all->second;
   return absl::StrCat(
       "real clients got ", felt.errors(), " errors",
       felt.worst().empty() ? "" : absl::StrCat(", ", felt.worst_errors(), " of them from ", felt.worst()),
-      "; the limit is ", felt.expected() + most);
+      "; the limit is ", felt.expected() + most, " (--budget-client-errors)");
 }
 
 // The slowest of a hundred, while a node was out: nothing where it is within the budget or too little was answered.
@@ -60,15 +63,6 @@ std::optional<std::string> SlowVisit(const std::string& node, const v1::TrafficS
   return absl::StrCat("the 99th percentile of response times was ", traffic.p99_us() / 1000, " ms while ", node,
                       " was out; the limit is ", most_ms, " ms");
 }
-
-// 0: too few answers to tell.
-uint32_t MedianUs(const v1::TrafficSummary& traffic, const std::string& node, int fewest) {
-  const auto found = traffic.by_node().find(node);
-  if (found == traffic.by_node().end() || found->second.answers() < static_cast<uint64_t>(fewest)) return 0;
-  return found->second.p50_us();
-}
-
-std::string Milliseconds(uint32_t us) { return absl::StrFormat("%.1f ms", us / 1000.0); }
 
 // Which server it was the test traffic cannot tell: an error's page names no node.
 std::string WorstServer(const TrafficView& traffic) {
@@ -83,6 +77,11 @@ std::string KindsOf(const Spent& spent) {
     absl::StrAppend(out, kind.second, " x ", kind.first);
   });
   return kinds.empty() ? "" : absl::StrCat(" (", kinds, ")");
+}
+
+std::string SettingsFor(const Spent& spent) {
+  return spent.kinds.contains("timeout") ? "; see --budget-failed, traffic.timeout and traffic.requests_per_second"
+                                         : "; see --budget-failed";
 }
 
 const v1::ApplicationReport& ReportOf(const NodeVisit& visit, const std::string& resource) {
@@ -157,9 +156,13 @@ std::optional<std::string> Overspent(const Operation& operation, const TrafficVi
   const TrafficWindows& felt = TrafficFelt(operation, traffic, resource);
   const Spent spent = SpentBy(operation, felt, resource);
   const v1::TrafficBudget& budget = operation.spec.budget();
-  if (spent.failures > budget.failed_requests()) {
-    return absl::StrCat(spent.failures, spent.failures == 1 ? " request" : " requests", " failed; the limit is ",
-                        budget.failed_requests(), KindsOf(spent), WorstServer(traffic), spent.nobodys_fault);
+  const auto absence = traffic.cost_of_absence.find(resource);
+  const bool counts_only_absence = !budget.has_failed_requests() && absence != traffic.cost_of_absence.end();
+  if (spent.failures > budget.failed_requests() && (!counts_only_absence || absence->second.test_failures > 0)) {
+    return absl::StrCat(spent.failures, spent.failures == 1 ? " test request" : " test requests", " failed",
+                        counts_only_absence ? " as a node was taken out" : "", "; the limit is ",
+                        budget.failed_requests(), KindsOf(spent), WorstServer(traffic), spent.nobodys_fault,
+                        SettingsFor(spent));
   }
   if (budget.longest_gap_ms() > 0 && spent.longest_gap_ms > budget.longest_gap_ms()) {
     return absl::StrCat("no response arrived for ", spent.longest_gap_ms, " ms; the limit is ", budget.longest_gap_ms(),
@@ -225,6 +228,17 @@ bool IsJudged(const Operation& operation, const TrafficView& traffic, const std:
   return before != nullptr && before->requests() > before->not_application() && before->failures() == 0;
 }
 
+std::string DescribeFailedTestRequests(const v1::TrafficSummary& tests) {
+  Spent spent;
+  Add(tests, &spent);
+  return absl::StrCat(spent.failures, " of ", tests.requests(), " test requests failed", KindsOf(spent));
+}
+
+const v1::RealTrafficReport* FindWorseNode(const Operation& operation, const TrafficView& traffic) {
+  if (!operation.policy.has_error_budget) return nullptr;
+  return FindBy(traffic.real_traffic, &v1::RealTrafficReport::verdict, v1::RealTrafficReport::VERDICT_WORSE);
+}
+
 std::optional<std::string> OverspentBudget(const Operation& operation, const TrafficView& traffic) {
   if (!operation.policy.has_error_budget || AwaitsGate(operation)) return std::nullopt;
   if (auto own = Overspent(operation, traffic, operation.spec.resource()); own.has_value()) return own;
@@ -232,38 +246,7 @@ std::optional<std::string> OverspentBudget(const Operation& operation, const Tra
     const std::optional<std::string> other = Overspent(operation, traffic, resource);
     if (other.has_value()) return absl::StrCat(resource, ": ", *other);
   }
-  for (const v1::RealTrafficReport& node : traffic.real_traffic) {
-    if (node.verdict() == v1::RealTrafficReport::VERDICT_WORSE)
-      return absl::StrCat(node.resource(), node.resource().empty() ? "" : ": ", node.reason());
-  }
   return OverspentByClients(operation, traffic);
-}
-
-bool HasTooFewAnswers(const Operation& operation, const TrafficView& traffic, const NodeRun& run) {
-  if (operation.spec.budget().slower_percent() == 0) return false;
-  return absl::c_any_of(ResourcesOf(operation), [&](const std::string& resource) {
-    const v1::TrafficSummary* const bake = FeltIn(TrafficFelt(operation, traffic, resource), BakeWindow(run));
-    return bake != nullptr && MedianUs(ReportedBefore(operation, run, resource), run.node, kFewestAnswers) > 0 &&
-           MedianUs(*bake, run.node, kFewestAnswers) == 0;
-  });
-}
-
-std::optional<std::string> SlowerThanBefore(const Operation& operation, const TrafficView& traffic, const NodeRun& run,
-                                            bool is_over) {
-  const uint32_t percent = operation.spec.budget().slower_percent();
-  for (const std::string& resource : ResourcesOf(operation)) {
-    const v1::TrafficSummary* const bake = FeltIn(TrafficFelt(operation, traffic, resource), BakeWindow(run));
-    if (percent == 0 || bake == nullptr) continue;
-    const uint64_t before = MedianUs(ReportedBefore(operation, run, resource), run.node, kFewestAnswers);
-    const uint64_t now = MedianUs(*bake, run.node, is_over ? kFewestAnswers : kManyAnswers);
-    const uint64_t limit = std::max(before * (100 + percent) / 100,
-                                    before + static_cast<uint64_t>(absl::ToInt64Microseconds(kLeastSlower)));
-    if (before == 0 || now <= limit) continue;
-    return absl::StrCat(resource == operation.spec.resource() ? "" : resource + ": ", "the median response time of ",
-                        run.node, " rose from ", Milliseconds(before), " to ", Milliseconds(now), "; the limit is ",
-                        Milliseconds(limit));
-  }
-  return std::nullopt;
 }
 
 }  // namespace jettyfleet

@@ -15,16 +15,11 @@ namespace jettyfleet {
 // life's probe has seen since.
 std::optional<std::string> OverspentBudget(const Operation& operation, const TrafficView& traffic);
 
-// Whether a node answers slower with what was rolled out than it did before, by what clients felt: its own median while
-// it is watched, against its own in the baseline before its visit. Nothing where the budget does not judge it, where it
-// is within the budget, or where either has too few answers to tell: kFewestAnswers, and kManyAnswers as long as the
-// watch is not over, since the first are those of a Java program that has just been started. Both are of answers that
-// traffic.node_pattern told the node of.
-std::optional<std::string> SlowerThanBefore(const Operation& operation, const TrafficView& traffic,
-                                            const NodeVisit& visit, bool is_over);
+// Returns a clause such as "3 of 90 test requests failed (3 x timeout)".
+std::string DescribeFailedTestRequests(const v1::TrafficSummary& tests);
 
-// It had enough answers before, and has too few to be compared since.
-bool HasTooFewAnswers(const Operation& operation, const TrafficView& traffic, const NodeVisit& visit);
+// Returns the report of an updated node that is worse than the others, or null.
+const v1::RealTrafficReport* FindWorseNode(const Operation& operation, const TrafficView& traffic);
 
 // What the clients of each application felt during an operation, from what this life of the coordinator has measured
 // and what earlier ones wrote into ended visits; and whether it can be judged.

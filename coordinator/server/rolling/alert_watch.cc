@@ -69,8 +69,9 @@ void AlertWatch::StartQueries(const Operation& operation, const ClusterView& vie
   watch->is_asking = true;
   watch->asked_at = clock_.WallNow();
   aside_.Post([this, cluster = operation.cluster, id = operation.id, alerts = view.description.alerts(),
-               nodes = NodesToQuery(operation, view), asked_at = watch->asked_at] {
-    Answers answers = {.firing = QueryNoneOf(alerts), .stop_on = QueryStopOn(alerts, nodes, asked_at)};
+               nodes = NodesToQuery(operation, view), asked_at = watch->asked_at,
+               has_baseline = operation.alert_baseline.has_value()] {
+    Answers answers = {.firing = QueryNoneOf(alerts), .stop_on = QueryStopOn(alerts, nodes, asked_at, has_baseline)};
     core_.Post([this, cluster, id, answers = std::move(answers)] {
       Watch& current = watches_by_cluster_[cluster];
       if (current.operation_id != id) return;
@@ -91,20 +92,23 @@ absl::StatusOr<std::string> AlertWatch::QueryNoneOf(const v1::AlertsDescription&
 }
 
 StopOnAnswer AlertWatch::QueryStopOn(const v1::AlertsDescription& alerts, const std::set<std::string>& nodes,
-                                     absl::Time asked_at) const {
+                                     absl::Time asked_at, bool has_baseline) const {
   StopOnAnswer answer = {.asked_at = asked_at};
   std::set<std::string> distinct;
   std::size_t bytes = 0;
   for (const std::string& node : nodes) {
     const auto found = query_(alerts.prometheus(), QueryForNode(alerts.stop_on(), node));
+    // The baseline was small enough to be read, so most of these series are new.
+    if (has_baseline && absl::IsResourceExhausted(found.status())) {
+      answer.series[node].insert("more series than can be read");
+      continue;
+    }
     if (!found.ok()) return {.problem = QueryProblem(alerts, "stop_on", found.status().message())};
     for (const AlertSeries& series : *found) {
       answer.series[node].insert(series.identity);
       if (distinct.insert(series.identity).second) bytes += series.identity.size();
     }
-    if (bytes > kMostSeriesBytes) {
-      return {.problem = QueryProblem(alerts, "stop_on", "the query returns too many series; make it more specific")};
-    }
+    if (!has_baseline && bytes > kMostSeriesBytes) return {.problem = QueryProblem(alerts, "stop_on", kTooManySeries)};
   }
   return answer;
 }

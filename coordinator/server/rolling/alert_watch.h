@@ -54,8 +54,8 @@ class AlertWatch {
   void StartQueries(const Operation& operation, const ClusterView& view, Watch* watch);
   // These two run on the thread of `aside`.
   absl::StatusOr<std::string> QueryNoneOf(const v1::AlertsDescription& alerts) const;
-  StopOnAnswer QueryStopOn(const v1::AlertsDescription& alerts, const std::set<std::string>& nodes,
-                           absl::Time asked_at) const;
+  StopOnAnswer QueryStopOn(const v1::AlertsDescription& alerts, const std::set<std::string>& nodes, absl::Time asked_at,
+                           bool has_baseline) const;
 
   CoreLoop& core_;
   CoreLoop& aside_;

@@ -131,6 +131,16 @@ struct OperationDesk::Running final : Dispatcher {
     return felt;
   }
 
+  void LimitTestRates() {
+    for (const auto& [resource, limit] : input.traffic.test_rate_limits) {
+      const auto other = others.find(resource);
+      TrafficProbe* const its = resource == runner.operation().spec.resource() ? probe.get()
+                                : other == others.end()                        ? nullptr
+                                                                               : other->second.get();
+      if (its != nullptr) its->LimitRate(limit);
+    }
+  }
+
   void OnEachProbe(absl::FunctionRef<void(TrafficProbe&)> command) {
     if (probe != nullptr) command(*probe);
     for (const auto& [resource, other] : others) {
@@ -517,6 +527,7 @@ void OperationDesk::OnChanged(const std::string& cluster) {
   running.input.traffic = running.Felt();
   running.real_traffic.Update(running.runner.operation(), *registry_.Find(cluster), clock_.WallNow(),
                               &running.input.traffic);
+  running.LimitTestRates();
   adviser_(running.runner.operation(), *registry_.Find(cluster), &running.input);
   if (running.probe != nullptr) running.seconds.Keep(running.runner.operation().id, *running.probe);
   if (const absl::Status stepped = running.runner.Step(*registry_.Find(cluster), running.input); !stepped.ok()) {

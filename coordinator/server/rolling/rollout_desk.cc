@@ -285,6 +285,7 @@ absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const 
   if (const absl::Status newest = CheckNewest(rollout, "resume"); !newest.ok()) return newest;
   if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
     if (const absl::Status current = CheckMayResume(rollout, view->deployments); !current.ok()) return current;
+    if (const absl::Status started = CheckIsNotStillStarting(rollout, *view); !started.ok()) return started;
   }
   // A task cures no node, so its gate would only wait for the quarantine to end.
   if (const ClusterView* const view = registry_.Find(rollout.cluster); view != nullptr && rollout.policy.runs_task) {

@@ -46,6 +46,7 @@ std::string Shop(const std::string& request) {
   if (is("POST /orders ")) return Response(201, "", "created");
   if (is("POST /bad ")) return Response(400);
   if (is("GET /sso ")) return Response(302, "Location: https://login.invalid/\r\n");
+  if (is("GET /hints ")) return "HTTP/1.1 103 Early Hints\r\nLink: </a.css>\r\n\r\n" + Response(200, "", "page");
   if (is("GET /loop ")) return Response(302, "Location: /loop\r\n");
   if (is("GET /large ")) return Response(200, "", std::string(200 << 10, 'x') + "end");
   if (is("HEAD / ")) return "HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n";
@@ -132,13 +133,15 @@ TEST_F(DescribedRequestsTest, ASmokeRequestIsCheckedAfterItsRedirects) {
   } kCases[] = {
       {"path: '/old' data: 'a=1' status: 201", ""},
       {"path: '/login' method: 'POST' status: 302", ""},
-      {"path: '/sso'", ""},
+      {"path: '/sso' status: 302", ""},
+      {"path: '/hints' text: 'page'", ""},
       {"path: '/large' text: 'end'", ""},
       {"path: '/' method: 'HEAD'", ""},
       {"path: '/none' method: 'PUT' status: 201", "PUT /none returned 404, expected 201"},
       {"path: '/bad' data: 'a=1'", "POST /bad returned 400"},
-      {"path: '/sso' status: 200",
-       "GET /sso returned 302, expected 200 (a redirect to another host or to HTTPS is not followed)"},
+      {"path: '/sso'",
+       "GET /sso returned 302, and a redirect to another host or to HTTPS is not followed; add the header "
+       "'X-Forwarded-Proto: https', set health.host, or set the request's status to 302"},
       {"path: '/login' method: 'POST' text: 'Bye'",
        "POST /login returned 200 without the expected text \"Bye\" (after a redirect to /home)"},
       {"path: '/loop'", "GET /loop was redirected more than 10 times"},

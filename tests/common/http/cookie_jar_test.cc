@@ -50,41 +50,54 @@ TEST(CookieJarTest, StoresReplacesAndDeletes) {
   for (const auto& test : kCases) {
     SCOPED_TRACE(test.what);
     CookieJar jar;
-    for (const std::string& cookie : test.set_cookies) jar.Store(cookie, kNow);
-    EXPECT_EQ(jar.Header(kNow), test.header);
+    for (const std::string& cookie : test.set_cookies) jar.Store(cookie, "/", kNow);
+    EXPECT_EQ(jar.Header("/", kNow), test.header);
   }
 }
 
 TEST(CookieJarTest, ForgetsAtTheTime) {
   CookieJar jar;
-  jar.Store("JSESSIONID=x; Max-Age=10", kNow);
-  EXPECT_EQ(jar.Header(kNow + absl::Seconds(9)), "JSESSIONID=x");
-  EXPECT_EQ(jar.Header(kNow + absl::Seconds(10)), "");
+  jar.Store("JSESSIONID=x; Max-Age=10", "/", kNow);
+  EXPECT_EQ(jar.Header("/", kNow + absl::Seconds(9)), "JSESSIONID=x");
+  EXPECT_EQ(jar.Header("/", kNow + absl::Seconds(10)), "");
   EXPECT_EQ(jar.SessionValue(), "");
 }
 
 TEST(CookieJarTest, FindsTheSession) {
   CookieJar jar;
   EXPECT_EQ(jar.SessionValue(), "");
-  jar.Store("SERVERID=s1", kNow);
+  jar.Store("SERVERID=s1", "/", kNow);
   EXPECT_EQ(jar.SessionValue(), "");
-  jar.Store("JSESSIONID=abc.node0", kNow);
+  jar.Store("JSESSIONID=abc.node0", "/", kNow);
   EXPECT_EQ(jar.SessionValue(), "abc.node0");
   CookieJar renamed;
-  renamed.Store("shopSession=abc", kNow);
+  renamed.Store("shopSession=abc", "/", kNow);
   EXPECT_EQ(renamed.SessionValue(), "abc");
+}
+
+TEST(CookieJarTest, SendsACookieOnlyBelowItsPath) {
+  CookieJar jar;
+  jar.Store("id=shop; Path=/shop", "/login", kNow);
+  jar.Store("id=help", "/help/index?a=/b", kNow);
+  jar.Store("id=all; path=/", "/shop/", kNow);
+  EXPECT_EQ(jar.Header("/shop", kNow), "id=shop; id=all");
+  EXPECT_EQ(jar.Header("/shop;jsessionid=1?a=b", kNow), "id=shop; id=all");
+  EXPECT_EQ(jar.Header("/shopping", kNow), "id=all");
+  EXPECT_EQ(jar.Header("/help/more", kNow), "id=help; id=all");
+  jar.Store("id=; Path=/shop; Max-Age=0", "/", kNow);
+  EXPECT_EQ(jar.Header("/shop/cart", kNow), "id=all");
 }
 
 TEST(CookieJarTest, IsBounded) {
   CookieJar jar;
-  for (int i = 0; i < 100; ++i) jar.Store(absl::StrCat("c", 100 + i, "=v"), kNow);
-  const std::string header = jar.Header(kNow);
+  for (int i = 0; i < 100; ++i) jar.Store(absl::StrCat("c", 100 + i, "=v"), "/", kNow);
+  const std::string header = jar.Header("/", kNow);
   EXPECT_EQ(std::count(header.begin(), header.end(), '='), static_cast<long>(CookieJar::kMostCookies));
-  jar.Store("c100=new", kNow);
-  EXPECT_EQ(jar.Header(kNow).substr(0, 8), "c100=new") << "a full jar still replaces";
+  jar.Store("c100=new", "/", kNow);
+  EXPECT_EQ(jar.Header("/", kNow).substr(0, 8), "c100=new") << "a full jar still replaces";
   CookieJar other;
-  other.Store(absl::StrCat("a=", std::string(CookieJar::kLongestCookie, 'x')), kNow);
-  EXPECT_EQ(other.Header(kNow), "");
+  other.Store(absl::StrCat("a=", std::string(CookieJar::kLongestCookie, 'x')), "/", kNow);
+  EXPECT_EQ(other.Header("/", kNow), "");
 }
 
 }  // namespace

@@ -22,6 +22,7 @@ class FakeProbe final : public TrafficProbe {
   void EnterWindow(const std::string&) override {}
   void ReplaceUsers() override {}
   void Reconnect(bool) override {}
+  void LimitRate(uint32_t) override {}
   void Stop() override {}
   TrafficView Snapshot() const override { return {}; }
   std::vector<v1::TrafficSecond> Seconds() const override { return rows; }

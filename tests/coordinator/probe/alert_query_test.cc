@@ -31,6 +31,13 @@ TEST(AlertQueryTest, AnythingButAListOfSeriesIsAnError) {
   }
 }
 
+TEST(AlertQueryTest, AnAnswerWithAWarningIsIncomplete) {
+  const std::string empty = R"({"status":"success","data":{"resultType":"vector","result":[]},"warnings":)";
+  EXPECT_THAT(std::string(ParseSeries(empty + R"(["remote_read: 503 Service Unavailable"]})").status().message()),
+              HasSubstr("incomplete (remote_read: 503"));
+  EXPECT_TRUE(ParseSeries(empty + R"(["PromQL info: metric might not be a counter"]})").ok());
+}
+
 TEST(AlertQueryTest, ANodesNameCannotBreakTheQuery) {
   const std::string query = R"(a{node="${node}"} > b{node!="${node}"})";
   EXPECT_EQ(QueryForNode(query, "node-01.example"), R"(a{node="node-01.example"} > b{node!="node-01.example"})");

@@ -61,7 +61,6 @@ TEST_F(OverlapTest, BaselineBeginsDuringTheLockOnlyOnAHealthyCluster) {
 
 TEST_F(OverlapTest, TrafficDuringStagingCountsTowardsTheBaseline) {
   site_.description.mutable_traffic()->set_url("http://lb-01/");
-  site_.description.mutable_traffic()->set_requests_per_second(10);
   site_.traffic.running = true;
   records_ = Visiting(v1::NODE_STEP_GATE);
   records_[0].mutable_operation_began()->mutable_spec()->mutable_baseline()->set_seconds(5);
@@ -74,9 +73,10 @@ TEST_F(OverlapTest, TrafficDuringStagingCountsTowardsTheBaseline) {
   Add(20, BaselineTaken());
   Add(20, PredictionTaken());
   site_.traffic.windows["baseline"].set_requests(50);
+  site_.traffic.sending_for = absl::Seconds(5);
   EXPECT_THAT(DecideAt(20), Not(HasSubstr("DRAIN")));
   EXPECT_THAT(DecideAt(21), HasSubstr("enter node-01 DRAIN"));
-  site_.traffic.windows["baseline"].set_requests(10);
+  site_.traffic.sending_for = absl::Seconds(1);
   EXPECT_THAT(DecideAt(21), Not(HasSubstr("DRAIN"))) << "the probe began late";
 }
 
@@ -85,7 +85,7 @@ TEST_F(OverlapTest, EarlyFailuresCountOnceTheGateHasOpened) {
   records_ = Visiting(v1::NODE_STEP_GATE);
   EXPECT_THAT(DecideAt(20), HasSubstr("enter node-01 BASELINE"));
   records_ = Visiting(v1::NODE_STEP_BASELINE);
-  EXPECT_THAT(DecideAt(20), HasSubstr("stop BUDGET: 3 requests failed"));
+  EXPECT_THAT(DecideAt(20), HasSubstr("stop BUDGET: 3 test requests failed"));
 }
 
 TEST_F(OverlapTest, GateUsesTheReportsOfTheAuditJustBeforeIt) {

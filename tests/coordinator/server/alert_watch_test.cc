@@ -72,6 +72,19 @@ TEST_F(AlertWatchTest, AnErrorIsNoAnswer) {
   EXPECT_EQ(input_.stop_on.asked_at, absl::InfinitePast());
 }
 
+TEST_F(AlertWatchTest, AFloodOfAlertsIsANewAlert) {
+  operation_.alert_baseline.emplace();
+  answer_ = absl::ResourceExhaustedError("too many");
+  Update();
+  EXPECT_THAT(input_.stop_on.series[""], ElementsAre("more series than can be read"));
+
+  answer_ = std::vector<AlertSeries>{{"Slow", std::string(1 << 20, 'x')}};
+  clock_.Advance(absl::Seconds(6));
+  Update();
+  EXPECT_THAT(input_.stop_on.problem, IsEmpty());
+  EXPECT_THAT(input_.stop_on.series[""], testing::SizeIs(1));
+}
+
 TEST_F(AlertWatchTest, TheNextOperationDoesNotGetTheAnswersOfTheLast) {
   Update();
   operation_.id = "d-2";

@@ -158,8 +158,7 @@ def test_full_the_manuals_query_finds_a_slow_canary(lab: Lab) -> None:
                      "while sleep 0.2; do curl -so /dev/null http://lb-01/counter/; done")
             metric = 'haproxy_server_response_time_average_seconds{server="node-01"}'
             lab.wait_until("HAProxy's metrics", lambda: _returns(lab, metric), 30)
-            rollout = lab.rollout_in_background("--archive", _archive(lab, slow_ms=400), "--bake", "5m",
-                                                "--budget-slower", "0", *WHY)
+            rollout = lab.rollout_in_background("--archive", _archive(lab, slow_ms=400), "--bake", "5m", *WHY)
             _check_rolled_back(lab, rollout, before)
     finally:
         lab.run("ops-01", "systemctl", "stop", "new-clients")

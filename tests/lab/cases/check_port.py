@@ -15,7 +15,7 @@ from suite import harm
 PORT = 8079
 SOCKET = f"jettyfleet-check@{PORT}.socket"
 # The response-time check can fail a good release on a busy machine.
-QUICK = ("--bake", "1s", "--budget-slower", "0")
+QUICK = ("--bake", "1s")
 CURL_CANNOT_CONNECT = 7
 NOBODY_CHECKS = "no load balancer has checked it"
 UNOBSERVED = "cannot observe"

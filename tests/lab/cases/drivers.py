@@ -63,7 +63,7 @@ def _answering(lab, *options):
 
 
 def _drill_rollout_and_patch_night(lab):
-    rollout = ("rollout", "start", "--bake", "1s", "--budget-slower", "0", *BRIEF, *WHY)
+    rollout = ("rollout", "start", "--bake", "1s", *BRIEF, *WHY)
     _succeeds(lab, "drill", "start", "--scenario", "evict", *BRIEF, *WHY)
     version = f"6.{time.time_ns() // 1_000_000}"
     _succeeds(lab, *rollout, "--archive", push(lab, wars.counter(version), version))

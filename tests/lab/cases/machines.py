@@ -16,7 +16,7 @@ WHY = ("--why", "lab test")
 # Jetty takes a minute to start on an emulated processor.
 PATIENT = ("--step-deadline", "8m", "--lease", "15m", "--gate-deadline", "3m", "--change-timeout", "2m")
 # A JVM that has just started there answers more slowly than the one before it, for minutes.
-ROLL_OUT = ("rollout", "start", "--bake", "1s", "--budget-slower", "0")
+ROLL_OUT = ("rollout", "start", "--bake", "1s")
 LONG = 1800
 
 

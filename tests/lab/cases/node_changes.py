@@ -33,7 +33,7 @@ def _current_release(lab):
         return version
     version = f"1.{time.time_ns() // 1_000_000}"
     done = lab.jettyfleet("rollout", "start", "--archive", push(lab, wars.counter(version), version), *BRIEF,
-                          "--bake", "1s", "--budget-slower", "0", "--why", "lab test", timeout=600)
+                          "--bake", "1s", "--why", "lab test", timeout=600)
     check(done.code == 0, str(done))
     return version
 

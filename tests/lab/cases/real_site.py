@@ -117,7 +117,7 @@ def push(lab, path, name, version=None):
 
 
 def roll_out(lab, *options):
-    rollout = lab.rollout_in_background(*options, "--bake", "0s", "--baseline", "1s", "--budget-slower", "0",
+    rollout = lab.rollout_in_background(*options, "--bake", "0s", "--baseline", "1s",
                                         "--why", "lab test")
     succeeds(lab, "rollout", "watch", rollout)
     return rollout

@@ -155,10 +155,10 @@ def test_full_a_war_that_fails_its_health_check_is_taken_back(lab):
 
 def test_full_a_war_that_is_twice_as_slow_is_taken_back(lab):
     first = same_everywhere(lab)
-    slow, _ = _roll_out(lab, _new(lab, slow_ms=60), "--budget-slower", "0")
+    slow, _ = _roll_out(lab, _new(lab, slow_ms=60), "--budget-slower", "10000")
     before = same_everywhere(lab)
     rollout, report = _roll_out(lab, _new(lab, slow_ms=120), bake="10s", state=FAILED)
-    check("median response time of" in report["reason"], report["reason"])
+    check("is not getting faster" in report["reason"], report["reason"])
     nobody_felt_it(lab, report)
     _taken_back(lab, rollout, before)
     back = lab.jettyfleet("rollout", "rollback", slow, "--why", "lab test", timeout=400)
@@ -337,7 +337,7 @@ def test_full_the_next_node_leaves_once_the_application_says_so(lab):
         lab.must("ops-01", "jettyfleet", "apply", "-f", "/root/next.yaml", "--why", "lab test")
     try:
         ask("{path: /counter/filled.jsp, within: 1m}")
-        rollout, report = _roll_out(lab, push(lab, wars.has_to_be_filled(version, 20), version), "--budget-slower", "0", bake="0s")
+        rollout, report = _roll_out(lab, push(lab, wars.has_to_be_filled(version, 20), version), bake="0s")
         left = [time_of(node["beganAt"]) for node in report["nodes"]] + [time_of(report["endedAt"])]
         for node, began, next_left in zip(report["nodes"], left, left[1:]):
             page = lab.must(node["node"], "curl", "-s", "http://127.0.0.1:8080/counter/filled.jsp")

@@ -88,7 +88,7 @@ def test_a_drill_on_one_and_a_rollout_on_the_other(lab):
     archive = push(lab, wars.counter(version), version)
     rolled, drilled = lab.clusters
     # Both share this machine's processors, so that answer times say nothing of the archive.
-    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, "--bake", "5s", "--budget-slower", "0",
+    rollout = lab.rollout_in_background(rolled.name, "--archive", archive, "--bake", "5s",
                                         "--why", "lab test")
     drill = lab.drill_in_background(drilled.name, "--scenario", "evict", "--why", "lab test")
     _side_by_side(lab, [rollout, drill])

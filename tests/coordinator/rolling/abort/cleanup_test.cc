@@ -164,7 +164,7 @@ std::vector<DecideCase> CasesInARollout() {
        With(TooLate(), {Issued("d-1/node-01/keep-lb/7.1", "lb-01", "node-01",
                                ServerAction("node-01", v1::LbServerFact::ADMIN_STATE_MAINT), false, Noon() + kLater),
                         EndedWith("d-1/node-01/keep-lb/7.1", v1::ActionResult::OUTCOME_DONE)}),
-       ShowsWhileOut("1"), absl::Seconds(60), "node ended\ntraffic node-01/bake\n"},
+       ShowsWhileOut("1"), absl::Seconds(60), "node ended\ntraffic node-01/bake\ntraffic new users\n"},
       {"a_stopped_rollback_keeps_clients_from_the_failed_release",
        Back(With(At(v1::NODE_STEP_BASELINE),
                  {Entered("node-01", v1::NODE_STEP_MAINT),

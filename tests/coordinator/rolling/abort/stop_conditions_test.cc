@@ -62,7 +62,7 @@ std::vector<DecideCase> CasesInAStoppedDrill() {
          Leave(v);
          v->traffic.windows[""].set_failures(1);
        },
-       kNow, "stop BUDGET: 1 request failed; the limit is 0\n"},
+       kNow, "stop BUDGET: 1 test request failed; the limit is 0; see --budget-failed\n"},
       {"who_disabled_the_clone", leaving,
        [](Situation* v) {
          Leave(v);

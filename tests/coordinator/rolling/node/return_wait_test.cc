@@ -123,7 +123,7 @@ TEST(ReturnWaitOfARollout, TellsTheVersionThatAnswers) {
             "the expected HTTP response (it answered 200, without a version)");
   http->set_version("1");
   EXPECT_EQ(WaitsFor(operation, view, At(v1::NODE_STEP_HTTP_READY)),
-            "the expected HTTP response (it answered 200 from version 1)");
+            "the expected HTTP response (it answered 200 from version 1 instead of 2)");
   http->set_version("2");
   EXPECT_EQ(WaitsFor(operation, view, At(v1::NODE_STEP_HTTP_READY)), "the expected HTTP response (it answered 200)");
 }

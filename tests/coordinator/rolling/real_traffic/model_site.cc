@@ -21,10 +21,11 @@ std::string BalancerName(int balancer) { return absl::StrCat("lb-0", balancer + 
 
 uint64_t DivideRoundingUp(uint64_t a, uint64_t b) { return (a + b - 1) / b; }
 
-void CountResponse(const ModelResponse& response, bool was_balanced, v1::ClientCount* count, uint64_t* time_sum) {
-  count->set_requests(count->requests() + 1);
+void CountResponse(const ModelResponse& response, v1::LbServerFact* server, uint64_t* time_sum) {
+  v1::ClientCount* const count = server->mutable_clients();
+  server->set_current_sessions(server->current_sessions() - 1);
   count->set_responses(count->responses() + 1);
-  count->set_balanced(count->balanced() + was_balanced);
+  count->set_status_3xx(count->status_3xx() + (response.status / 100 == 3));
   count->set_status_4xx(count->status_4xx() + (response.status / 100 == 4));
   count->set_errors(count->errors() + (response.status / 100 == 5));
   if (count->responses() > kHaproxyWindow) *time_sum -= DivideRoundingUp(*time_sum, kHaproxyWindow);
@@ -34,11 +35,15 @@ void CountResponse(const ModelResponse& response, bool was_balanced, v1::ClientC
 
 }  // namespace
 
+std::ostream& operator<<(std::ostream& out, const std::optional<AwaitedRealTraffic>& awaited) {
+  return awaited.has_value() ? out << awaited->node << ": " << awaited->what : out;
+}
+
 ModelSite::ModelSite(ModelSetup setup)
     : setup_(std::move(setup)),
       generator_(setup_.seed),
       nodes_(setup_.nodes),
-      clients_(kModelUsers),
+      clients_(setup_.clients),
       probe_users_(kModelUsers),
       time_sums_(setup_.balancers, std::vector<uint64_t>(setup_.nodes)) {
   operation.spec.set_resource("shop");
@@ -60,6 +65,7 @@ ModelSite::ModelSite(ModelSetup setup)
       server->set_backend("web");
       server->set_server(node);
       server->set_balance("roundrobin");
+      server->mutable_clients()->set_status_3xx(0);
       server->mutable_clients()->set_status_4xx(0);
       if (setup_.affinity == ModelSetup::Affinity::kCookie) server->set_cookie(absl::StrCat("s-", node));
     }
@@ -67,6 +73,16 @@ ModelSite::ModelSite(ModelSetup setup)
   for (int i = 0; i < setup_.open_pages; ++i) open_pages_.push_back({.node = i % setup_.nodes, .is_open_page = true});
   traffic.users.resize(kModelUsers);
   traffic.windows[""].set_p50_us(2000);
+  // An agent also reports HAProxy's counters of some minutes earlier.
+  for (auto& [name, balancer] : view.load_balancers) {
+    for (v1::LbServerFact& server : *balancer.report.mutable_lb_servers())
+      *server.mutable_clients_before() = server.clients();
+  }
+  for (int second = 0; second < setup_.seconds_before; ++second) {
+    now_ += absl::Seconds(1);
+    FinishSlowRequests();
+    SendRealRequests();
+  }
 }
 
 void ModelSite::RollOut() {
@@ -84,7 +100,7 @@ void ModelSite::UpdateNextNode() {
   RunSeconds(8);
   run.step = v1::NODE_STEP_LEAVE;
   SetOut(node, true);
-  RunSeconds(20);
+  RunSeconds(setup_.seconds_out);
   SetOut(node, false);
   ++nodes_[node].restarts;
   nodes_[node].returned_at = now_;
@@ -102,7 +118,8 @@ void ModelSite::UpdateNextNode() {
 int ModelSite::Bake() {
   const absl::Time end = WatchedUntil(operation);
   int seconds = 0;
-  while (Problem().empty() && now_ < (!traffic.real_traffic_awaits.has_value() ? end : end + kLongerForRealTraffic)) {
+  const auto& awaited = traffic.real_traffic_awaits;
+  while (Problem().empty() && now_ < (awaited.has_value() ? end + awaited->longest : end)) {
     RunSecond();
     ++seconds;
   }
@@ -139,12 +156,50 @@ void ModelSite::Send(Client* client, bool is_probe) {
                                 .seconds_since_return = static_cast<int>(absl::ToInt64Seconds(now_ - node.returned_at)),
                                 .has_lost_session = has_lost_session,
                                 .is_from_stale_page = client->is_stale,
+                                .is_from_bot = client->is_bot,
+                                .earlier_requests = client->requests++,
                                 .chance = Random()};
   const ModelResponse response = is_probe ? ModelResponse{.ms = 2} : setup_.respond(request);
-  failed += request.is_updated && response.status >= 400;
+  const bool is_slow = response.ms >= 1000;
+  failed += request.is_updated && !client->is_bot && (response.status >= 300 || response.hangs || is_slow);
   const int balancer = is_probe ? 0 : static_cast<int>(generator_() % setup_.balancers);
   v1::LbServerFact* const server = view.load_balancers[BalancerName(balancer)].report.mutable_lb_servers(client->node);
-  CountResponse(response, is_balanced, server->mutable_clients(), &time_sums_[balancer][client->node]);
+  server->set_current_sessions(server->current_sessions() + 1);
+  server->mutable_clients()->set_requests(server->clients().requests() + 1);
+  server->mutable_clients()->set_balanced(server->clients().balanced() + is_balanced);
+  if (response.hangs) return;
+  if (!is_slow) return CountResponse(response, server, &time_sums_[balancer][client->node]);
+  slow_requests_.push_back({now_ + absl::Milliseconds(response.ms), balancer, client->node, response});
+}
+
+void ModelSite::FinishSlowRequests() {
+  std::erase_if(slow_requests_, [this](const SlowRequest& request) {
+    if (request.ends_at > now_) return false;
+    auto& report = view.load_balancers[BalancerName(request.balancer)].report;
+    CountResponse(request.response, report.mutable_lb_servers(request.node),
+                  &time_sums_[request.balancer][request.node]);
+    return true;
+  });
+}
+
+void ModelSite::SendRealRequests() {
+  if (Random() < setup_.bot_seconds) bot_requests_due_ += Random() < 0.04 ? 12 : 1;
+  int bot_requests = std::min(bot_requests_due_, 5);
+  bot_requests_due_ -= bot_requests;
+  for (int left = setup_.requests_per_second + bot_requests; left > 0; --left) {
+    if (Random() * left < bot_requests) {
+      --bot_requests;
+      Client bot = {.is_bot = true};
+      Send(&bot, /*is_probe=*/false);
+      continue;
+    }
+    Client& client = clients_[generator_() % clients_.size()];
+    if (Random() * setup_.session_requests < 1) client = {};
+    Send(&client, /*is_probe=*/false);
+  }
+  for (Client& page : open_pages_) {
+    if (Random() * setup_.poll_seconds < 1) Send(&page, /*is_probe=*/false);
+  }
 }
 
 void ModelSite::SendProbeRequests(int count) {
@@ -161,21 +216,18 @@ void ModelSite::RunSecond() {
   if (setup_.reload_every_seconds > 0 && ++seconds_ % setup_.reload_every_seconds == 0) {
     for (v1::LbServerFact& server : *view.load_balancers[BalancerName(0)].report.mutable_lb_servers()) {
       server.clear_clients();
+      server.mutable_clients()->set_status_3xx(0);
       server.mutable_clients()->set_status_4xx(0);
     }
     time_sums_[0].assign(nodes_.size(), 0);
   }
+  const int limit = static_cast<int>(traffic.test_rate_limits["shop"]);
+  const int probe_rate = limit > 0 ? std::min(limit, kProbeRequestsPerSecond) : kProbeRequestsPerSecond;
   // The probe goes on for up to 100 ms while HAProxy's counters travel to the coordinator.
-  const int late = static_cast<int>(generator_() % 6);
-  for (int i = 0; i < setup_.requests_per_second; ++i) {
-    Client& client = clients_[generator_() % kModelUsers];
-    if (Random() * setup_.session_requests < 1) client = {};
-    Send(&client, /*is_probe=*/false);
-  }
-  for (Client& page : open_pages_) {
-    if (Random() * setup_.poll_seconds < 1) Send(&page, /*is_probe=*/false);
-  }
-  SendProbeRequests(kProbeRequestsPerSecond - late);
+  const int late = static_cast<int>(generator_() % (probe_rate / 10 + 1));
+  FinishSlowRequests();
+  SendRealRequests();
+  SendProbeRequests(probe_rate - late);
   now_ += absl::Seconds(1);
   for (auto& [name, balancer] : view.load_balancers) balancer.fresh.lb_servers = now_;
   const ClusterView seen = view;

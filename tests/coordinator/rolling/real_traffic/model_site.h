@@ -5,6 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
+#include <ostream>
 #include <random>
 #include <string>
 #include <vector>
@@ -25,6 +27,10 @@ struct ModelRequest {
   bool has_lost_session = false;
   // The request comes from an open page whose session was lost at any time before.
   bool is_from_stale_page = false;
+  // The request comes from a bot, which has no cookies.
+  bool is_from_bot = false;
+  // This counts the client's earlier requests.
+  int earlier_requests = 0;
   // This is a random number from 0 to 1.
   double chance = 0;
 };
@@ -32,6 +38,8 @@ struct ModelRequest {
 struct ModelResponse {
   int status = 200;
   double ms = 10;
+  // The request stays open, and never gets a response.
+  bool hangs = false;
 };
 
 struct ModelSetup {
@@ -49,8 +57,19 @@ struct ModelSetup {
   Affinity affinity = Affinity::kCookie;
   int bake_seconds = 30;
   int reload_every_seconds = 0;
+  // Each client sends a request every `clients / requests_per_second` seconds on average.
+  int clients = 20;
+  // Bots send a request in this part of all seconds, and now and then twelve in a row.
+  double bot_seconds = 0;
+  // The site has had clients for this long when the rollout begins.
+  int seconds_before = 0;
+  // A node is out for this long.
+  int seconds_out = 20;
   std::function<ModelResponse(const ModelRequest&)> respond = [](const ModelRequest&) { return ModelResponse(); };
 };
+
+// Prints what the watch waits for, or nothing, for the messages of tests.
+std::ostream& operator<<(std::ostream& out, const std::optional<AwaitedRealTraffic>& awaited);
 
 class ModelSite {
  public:
@@ -71,7 +90,8 @@ class ModelSite {
   Operation operation;
   ClusterView view;
   TrafficView traffic;
-  // This counts the real requests that an updated node has answered with an error.
+  // This counts the requests of clients, not bots, that an updated node has answered with an error, a redirect, only
+  // after seconds or not at all.
   int failed = 0;
 
  private:
@@ -80,6 +100,8 @@ class ModelSite {
     int restarts_seen = 0;
     bool is_open_page = false;
     bool is_stale = false;
+    bool is_bot = false;
+    int requests = 0;
   };
   struct Node {
     bool is_out = false;
@@ -87,9 +109,18 @@ class ModelSite {
     absl::Time returned_at;
   };
 
+  struct SlowRequest {
+    absl::Time ends_at;
+    int balancer = 0;
+    int node = 0;
+    ModelResponse response;
+  };
+
   double Random();
   void Send(Client* client, bool is_probe);
   void SendProbeRequests(int count);
+  void SendRealRequests();
+  void FinishSlowRequests();
   void RunSecond();
   void SetOut(int node, bool is_out);
 
@@ -103,6 +134,8 @@ class ModelSite {
   std::vector<Client> probe_users_;
   // These are the sums behind HAProxy's average response time, by balancer and node.
   std::vector<std::vector<uint64_t>> time_sums_;
+  std::vector<SlowRequest> slow_requests_;
+  int bot_requests_due_ = 0;
   std::size_t balanced_ = 0;
   std::size_t probe_requests_ = 0;
   int seconds_ = 0;

@@ -158,23 +158,128 @@ TEST(RealTrafficWatch, ANodeThatAlwaysHadMoreErrorsIsRarelyWorse) {
   EXPECT_LE(CountStoppedRollouts({.requests_per_second = 60, .respond = respond}), kSeeds / 20);
 }
 
-TEST(RealTrafficWatch, AFailureOfBothReleasesIsNotCharged) {
+TEST(RealTrafficWatch, AFailureOfBothReleasesIsTheSites) {
   bool is_database_down = false;
   ModelSite site(
       {.respond = [&](const ModelRequest&) { return ModelResponse{.status = is_database_down ? 503 : 200}; }});
   site.UpdateNextNode();
   is_database_down = true;
   site.RunSeconds(20);
+  EXPECT_EQ(site.traffic.real_traffic.at(0).verdict(), Report::VERDICT_SITE_PROBLEM);
+  ASSERT_TRUE(site.traffic.site_problem.has_value());
+  EXPECT_EQ(site.traffic.site_problem->symptom, "real requests fail regardless of the release");
   is_database_down = false;
-  site.traffic.clients[""].set_unusual(200);
-  site.RunSeconds(1);
+  site.RunSeconds(6);
   EXPECT_EQ(site.Problem(), "");
-  EXPECT_EQ(site.traffic.clients[""].unusual(), 0);
+  EXPECT_FALSE(site.traffic.site_problem.has_value());
+  EXPECT_THAT(site.traffic.earlier_site_problem, HasSubstr("had a problem for about 20s"));
+  EXPECT_EQ(site.traffic.cost_of_absence.at("shop").client_errors, 0);
+  EXPECT_TRUE(site.traffic.real_traffic_awaits.has_value()) << "the requests during the outage prove nothing";
+}
 
-  site.operation.spec.mutable_budget()->set_client_errors(5);
-  site.traffic.clients[""].set_unusual(200);
-  site.RunSeconds(1);
-  EXPECT_EQ(site.traffic.clients[""].unusual(), 200);
+TEST(RealTrafficWatch, AnOutageAtAnyTimeBlamesNoNodeAndHidesNoFault) {
+  for (int begins = 0; begins < 130; begins += 3) {
+    for (const bool is_last_node_broken : {false, true}) {
+      int requests = 0;
+      ModelSite site({.bake_seconds = 20, .respond = [&](const ModelRequest& request) {
+                        const int second = requests++ / 10;
+                        const bool is_down = second >= begins && second < begins + 12;
+                        const bool is_broken = is_last_node_broken && request.node == 2 && request.is_updated;
+                        return ModelResponse{.status = is_down || (is_broken && request.chance < 0.3) ? 500 : 200};
+                      }});
+      site.RollOut();
+      site.RunSeconds(30);
+      EXPECT_THAT(site.Problem(), testing::MatchesRegex(is_last_node_broken ? ".*node-03 answered.*" : ""))
+          << "from second " << begins;
+    }
+  }
+}
+
+TEST(RealTrafficWatch, ErrorsOfTheOldReleaseAloneDoNotHoldTheRollout) {
+  bool has_migrated = false;
+  ModelSite site({.respond = [&](const ModelRequest& request) {
+    return ModelResponse{.status = has_migrated && !request.is_updated ? 500 : 200};
+  }});
+  site.UpdateNextNode();
+  has_migrated = true;
+  site.RunSeconds(15);
+  EXPECT_EQ(site.Problem(), "");
+  EXPECT_FALSE(site.traffic.site_problem.has_value());
+}
+
+TEST(RealTrafficWatch, AFloodOfErrorsIsFoundInTwoSeconds) {
+  ModelSite site({.requests_per_second = 900, .respond = [](const ModelRequest& request) {
+                    return ModelResponse{.status = request.is_updated ? 500 : 200};
+                  }});
+  site.RollOut();
+  EXPECT_THAT(site.Problem(), HasSubstr("node-01 answered"));
+  EXPECT_NEAR(site.failed, 600, 30);
+}
+
+TEST(RealTrafficWatch, EvidenceAddsUpOverNodesWithFewRequests) {
+  ModelSite site({.nodes = 16, .requests_per_second = 2, .bake_seconds = 0, .respond = [](const ModelRequest& request) {
+                    return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
+                  }});
+  site.RollOut();
+  EXPECT_THAT(site.Problem(), HasSubstr("the new release answered"));
+  EXPECT_LE(site.failed, 12);
+}
+
+TEST(RealTrafficWatch, ReleasesThatLackEachOthersFilesAreStoppedWithinSeconds) {
+  bool are_both_in_rotation = false;
+  ModelSite site({.requests_per_second = 15, .affinity = Affinity::kNone, .respond = [&](const ModelRequest& request) {
+                    are_both_in_rotation |= request.is_updated;
+                    const bool is_missing = are_both_in_rotation && request.chance < (request.is_updated ? 0.3 : 0.15);
+                    return ModelResponse{.status = is_missing ? 404 : 200};
+                  }});
+  site.UpdateNextNode();
+  EXPECT_LE(site.Bake(), 8);
+  EXPECT_THAT(site.Problem(), HasSubstr("Session affinity"));
+}
+
+TEST(RealTrafficWatch, RedirectsCanBeReportedOnly) {
+  const ModelSetup setup = {.respond = [](const ModelRequest& request) {
+    return ModelResponse{.status = request.is_updated && request.chance < 0.2 ? 302 : 200};
+  }};
+  ModelSite site(setup);
+  site.RollOut();
+  EXPECT_THAT(site.Problem(), AllOf(HasSubstr("with 3xx"), HasSubstr("report_only: [3xx]")));
+
+  ModelSite exempt(setup);
+  exempt.view.description.mutable_resources(0)->add_report_only("3xx");
+  exempt.RollOut();
+  EXPECT_EQ(exempt.Problem(), "");
+  EXPECT_THAT(exempt.traffic.real_traffic.at(0).reason(), HasSubstr("3xx are only reported"));
+  EXPECT_GT(exempt.traffic.real_traffic.at(0).after().status_3xx(), 20);
+}
+
+TEST(RealTrafficWatch, AMeanIsRightOrMissing) {
+  int means = 0;
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    const double ms = 5.0 * seed;
+    ModelSite site({.seed = seed, .requests_per_second = 12, .respond = [ms](const ModelRequest&) {
+                      return ModelResponse{.ms = ms};
+                    }});
+    site.RollOut();
+    for (const Report& report : site.traffic.real_traffic) {
+      for (const v1::RealTrafficCounts& counts : {report.before(), report.after(), report.old_nodes()}) {
+        if (!counts.has_mean_response_ms()) continue;
+        ++means;
+        EXPECT_NEAR(counts.mean_response_ms(), ms, ms / 3);
+      }
+    }
+  }
+  EXPECT_GT(means, 4 * kSeeds);
+}
+
+TEST(RealTrafficWatch, ANodeThatIsSlowForAMinuteIsWaitedFor) {
+  ModelSite site({.bake_seconds = 10, .respond = [](const ModelRequest& request) {
+                    return ModelResponse{.ms = request.is_updated && request.seconds_since_return < 60 ? 300.0 : 20.0};
+                  }});
+  site.UpdateNextNode();
+  EXPECT_NEAR(site.Bake(), 62, 6);
+  site.RollOut();
+  EXPECT_EQ(site.Problem(), "");
 }
 
 TEST(RealTrafficWatch, AGivenBudgetIsSpentFirst) {
@@ -195,7 +300,7 @@ TEST(RealTrafficWatch, WithoutAnOldNodeThePastIsTheReference) {
 
 TEST(RealTrafficWatch, ASlowReleaseIsFoundUnlessTheBudgetIsOff) {
   const ModelSetup setup = {.bake_seconds = 3, .respond = [](const ModelRequest& request) {
-                              return ModelResponse{.ms = request.is_updated && request.chance < 0.3 ? 1500.0 : 20.0};
+                              return ModelResponse{.ms = request.is_updated ? 150.0 : 20.0};
                             }};
   ModelSite site(setup);
   site.RollOut();
@@ -231,7 +336,7 @@ TEST(RealTrafficWatch, ANodeThatWasAlwaysSlowerIsNotWorse) {
 TEST(RealTrafficWatch, OnlyTheFirstNodeIsWatchedForEnoughRequests) {
   ModelSite site({.bake_seconds = 3});
   site.UpdateNextNode();
-  EXPECT_NEAR(site.Bake(), 27, 4);
+  EXPECT_NEAR(site.Bake(), 17, 4);
   site.UpdateNextNode();
   EXPECT_EQ(site.Bake(), 3);
   EXPECT_EQ(site.traffic.real_traffic.at(0).verdict(), Report::VERDICT_NO_WORSE);

@@ -43,7 +43,7 @@ std::vector<int> Alarms(const RandomTraffic& traffic) {
     for (int i = 0; i < kSecondsOfPast * kRequestsPerSecond; ++i) {
       past.Add({1, happens(traffic.usual + traffic.broken_client) ? 1.0 : 0.0});
     }
-    SequentialComparison comparison(kErrorRules, past);
+    SequentialComparison comparison({}, past);
     int failed = 0;
     for (int second = 0; second < traffic.seconds && !comparison.IsWorse(); ++second) {
       SequentialComparison::Interval interval;
@@ -104,7 +104,7 @@ TEST(SequentialComparison, AFaultIsFoundAmongUsualErrors) {
 }
 
 TEST(SequentialComparison, AFaultIsFoundAfterHoursWithoutOne) {
-  SequentialComparison comparison(kErrorRules, {300, 30});
+  SequentialComparison comparison({}, {300, 30});
   for (int second = 0; second < 10'000; ++second) comparison.Add({{10, 1}, {20, 2}, {30, 3}, 1.0 / 3});
   EXPECT_FALSE(comparison.IsSuspect());
   for (int second = 0; second < 20; ++second) comparison.Add({{10, 8}, {20, 2}, {30, 10}, 1.0 / 3});
@@ -112,7 +112,7 @@ TEST(SequentialComparison, AFaultIsFoundAfterHoursWithoutOne) {
 }
 
 TEST(SequentialComparison, ASuspicionEndsWhenTheErrorsDo) {
-  SequentialComparison comparison(kErrorRules, {300, 0});
+  SequentialComparison comparison({}, {300, 0});
   comparison.Add({{10, 2}, {20, 0}, {30, 2}, 1.0 / 3});
   EXPECT_TRUE(comparison.IsSuspect());
   for (int second = 0; second < 10; ++second) comparison.Add({{10, 0}, {20, 0}, {30, 0}, 1.0 / 3});

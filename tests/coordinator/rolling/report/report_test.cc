@@ -65,7 +65,6 @@ TEST(NodeReport, MeasuresFromOneMilestoneToTheNext) {
 
 TEST(Remarks, SayWhatARestartOfTheCoordinatorHasLeftUnchecked) {
   Operation operation = OperationFrom(WholeVisit(), Noon());
-  operation.spec.mutable_budget()->set_slower_percent(50);
   NodeVisit& visit = operation.visits.front();
   visit.entered[v1::NODE_STEP_BASELINE] = Noon() + absl::Seconds(2);
   visit.ended = true;
@@ -78,15 +77,10 @@ TEST(Remarks, SayWhatARestartOfTheCoordinatorHasLeftUnchecked) {
     return RemarksText(operation, view, traffic).find(text) != std::string::npos;
   };
   EXPECT_FALSE(says("sessions: "));
-  EXPECT_FALSE(says("--budget-slower"));
 
   operation.resumes = 1;
   operation.resumed_at = Noon() + absl::Seconds(17);
   EXPECT_TRUE(says("unknown whether sessions created before"));
-  EXPECT_TRUE(says("--budget-slower was not checked on node-01"));
-
-  visit.report.mutable_baseline()->set_requests(60);
-  EXPECT_FALSE(says("--budget-slower"));
 }
 
 TEST(NodeReport, LeavesOutWhatWasNotSeen) {

@@ -84,7 +84,8 @@ std::vector<DecideCase> CasesAfterAnEviction() {
          v->nodes["node-01"].report.mutable_http(0)->set_status(503);
        },
        absl::Seconds(82),
-       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again; still "
+       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again "
+       "(--step-deadline); still "
        "waiting for the expected HTTP response (it answered 503)\n"},
   };
 }

@@ -13,42 +13,49 @@ namespace {
 
 using testing::HasSubstr;
 
-// Its answers took 50 ms then.
-Records VisitedWithin(uint32_t slower_percent) {
+// Returns a rollout whose second node has just finished, with the default bake time.
+Records SecondVisited() {
   Records records = Visited();
-  records[0].mutable_operation_began()->mutable_spec()->mutable_budget()->set_slower_percent(slower_percent);
-  v1::NodeReport* const report = records.back().mutable_node_ended()->mutable_report();
-  v1::NodeLatency& latency = (*report->mutable_baseline()->mutable_by_node())["node-01"];
-  latency.set_answers(80);
-  latency.set_p50_us(50'000);
-  return records;
+  records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->set_bake_may_end_early(true);
+  v1::JournalRecord ended = records.back();
+  ended.mutable_node_ended()->mutable_report()->set_node("node-03");
+  return With(records, {Entered("node-03", v1::NODE_STEP_GATE), ended});
+}
+
+void AddWorseNode(const std::string& resource, Situation* site) {
+  v1::RealTrafficReport& report = site->traffic.real_traffic.emplace_back();
+  report.set_node("node-01");
+  report.set_resource(resource);
+  report.set_verdict(v1::RealTrafficReport::VERDICT_WORSE);
+  report.set_code(v1::RESULT_CODE_BUDGET_EXCEEDED);
+  report.set_reason("it is slow");
 }
 
 std::vector<DecideCase> CasesInARollout() {
   const auto nothing = Admitted;
-  const auto slow = [](Situation* v) {
-    v1::NodeLatency& latency = (*v->traffic.windows["node-01/bake"].mutable_by_node())["node-01"];
-    latency.set_answers(160);
-    latency.set_p50_us(100'000);
-  };
-  const auto few = [](Situation* v) {
-    v1::NodeLatency& latency = (*v->traffic.windows["node-01/bake"].mutable_by_node())["node-01"];
-    latency.set_answers(20);
-    latency.set_p50_us(700'000);
-  };
+  const auto warms_up = [](Situation* v) { v->traffic.real_traffic_awaits = {.longest = absl::Seconds(20)}; };
+  const auto site_fails = [](Situation* v) { v->traffic.site_problem = {Noon(), "most nodes fail", "all three"}; };
+  const auto proven = [](Situation* v) { v->traffic.are_latest_nodes_proven = true; };
+  const auto unhealthy = [](ClusterView* v) { v->nodes["node-01"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO); };
   return {
       {"watched_after_each_node", Visited(), nothing, absl::Seconds(20), ""},
-      {"and_stopped_when_it_fails_then", Visited(),
-       [](ClusterView* v) { v->nodes["node-01"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO); },
+      {"a_failing_health_check_is_left_to_the_comparison", Visited(), unhealthy, absl::Seconds(20), ""},
+      {"and_stopped_when_its_unit_ends_then", Visited(),
+       [unhealthy](ClusterView* v) {
+         unhealthy(v);
+         v->nodes["node-01"].report.mutable_units(0)->set_active_state("inactive");
+       },
        absl::Seconds(20), "stop CLUSTER: node node-01 stopped responding as expected during the bake time\n"},
       {"or_falls_back_to_another_version", Visited(), [](ClusterView* v) { Tell(v, "1"); }, absl::Seconds(20),
        "stop CLUSTER: node node-01 stopped responding as expected during the bake time\n"},
-      {"a_slow_node_is_watched_until_it_has_warmed_up", VisitedWithin(50), slow, absl::Seconds(30), ""},
-      {"or_when_it_is_slower_than_before", VisitedWithin(50), slow, absl::Seconds(50),
-       "stop BUDGET: the median response time of node-01 rose from 50.0 ms to 100.0 ms; the limit is 75.0 ms\n"},
-      {"watched_longer_where_too_few_have_answered", VisitedWithin(50), few, absl::Seconds(30), ""},
-      {"but_not_for_ever", VisitedWithin(50), few, absl::Seconds(55), "enter node-03 GATE\n"},
-      {"or_as_slow_as_was_allowed", VisitedWithin(100), slow, absl::Seconds(30), "enter node-03 GATE\n"},
+      {"or_when_it_is_worse_than_the_others", Visited(), [](Situation* v) { AddWorseNode("", v); }, absl::Seconds(20),
+       "stop BUDGET: it is slow\n"},
+      {"watched_longer_while_the_comparison_asks_for_that", Visited(), warms_up, absl::Seconds(30), ""},
+      {"but_not_for_ever", Visited(), warms_up, absl::Seconds(55), "enter node-03 GATE\n"},
+      {"no_node_leaves_while_the_site_has_a_problem", Visited(), site_fails, absl::Seconds(35), ""},
+      {"the_first_node_gets_its_full_time", Visited(), proven, absl::Seconds(20), ""},
+      {"a_later_one_only_until_it_is_proven", SecondVisited(), proven, absl::Seconds(20), "enter node-02 GATE\n"},
+      {"and_otherwise_its_full_time", SecondVisited(), nothing, absl::Seconds(20), ""},
       {"its_traffic_begins_again_after_a_restart", Visited(),
        [](ClusterView* v) { v->description.mutable_traffic()->set_url("http://lb-01/"); }, absl::Seconds(20),
        "traffic start\ntraffic node-01/bake\n"},
@@ -69,6 +76,7 @@ TEST(BakeTest, ANodeThatHadNoInstanceOwesNoAnswers) {
   records = With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
   const auto silent = [](Situation* situation) {
     situation->nodes["node-01"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
+    situation->nodes["node-01"].report.mutable_units(0)->set_active_state("inactive");
   };
   EXPECT_THAT(Decided(records, absl::Seconds(20), silent), HasSubstr("stop CLUSTER: node node-01 stopped responding"));
   v1::NodesPlanned* const planned = records[3].mutable_nodes_planned();
@@ -82,7 +90,6 @@ Records PatchedWithShop() {
   Records records = AllPlanned(PlanWithReboot());
   v1::DrillSpec* const spec = records[0].mutable_operation_began()->mutable_spec();
   spec->mutable_rollout()->mutable_bake()->set_seconds(10);
-  spec->mutable_budget()->set_slower_percent(50);
   v1::ApplicationNodes* const shop = records[3].mutable_nodes_planned()->add_others();
   shop->set_resource(kShop);
   shop->add_nodes("node-01");
@@ -90,9 +97,6 @@ Records PatchedWithShop() {
   v1::NodeReport* const report = ended.mutable_node_ended()->mutable_report();
   report->set_node("node-01");
   report->add_applications()->set_resource(kShop);
-  v1::NodeLatency& before = (*report->mutable_applications(0)->mutable_baseline()->mutable_by_node())["node-01"];
-  before.set_answers(80);
-  before.set_p50_us(50'000);
   return With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
 }
 
@@ -101,19 +105,18 @@ TEST(BakeTest, APatchNightWatchesTheHealthOfEveryApplication) {
   const auto shop_fails = [](Situation* site) {
     AddShop(site);
     site->nodes["node-01"].report.mutable_http(1)->set_healthy(v1::ANSWER_NO);
+    site->nodes["node-01"].report.mutable_units(1)->set_active_state("inactive");
   };
   EXPECT_THAT(Decided(PatchedWithShop(), absl::Seconds(15), shop_fails),
               HasSubstr("stop CLUSTER: shop on node node-01"));
 }
 
-TEST(BakeTest, APatchNightWatchesTheResponseTimeOfEveryApplication) {
+TEST(BakeTest, APatchNightWatchesTheResponsesOfEveryApplication) {
   const auto shop_is_slow = [](Situation* site) {
     AddShop(site);
-    v1::NodeLatency& latency = (*site->traffic.others[kShop]["node-01/bake"].mutable_by_node())["node-01"];
-    latency.set_answers(160);
-    latency.set_p50_us(200'000);
+    AddWorseNode(kShop, site);
   };
-  EXPECT_THAT(Decided(PatchedWithShop(), absl::Minutes(1), shop_is_slow), HasSubstr("stop BUDGET: shop: the median"));
+  EXPECT_THAT(Decided(PatchedWithShop(), absl::Minutes(1), shop_is_slow), HasSubstr("stop BUDGET: shop: it is slow"));
 }
 
 TEST(BakeTest, SaysHowManyRealRequestsItStillNeeds) {

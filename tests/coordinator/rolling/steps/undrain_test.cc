@@ -55,7 +55,8 @@ std::vector<DecideCase> CasesAfterAnEviction() {
          Server(v, "node-01")->set_check_status("L4CON");
        },
        absl::Seconds(90),
-       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again; still "
+       "stop DEADLINE: node node-01: the instance had not recovered 1m after it was allowed to run again "
+       "(--step-deadline); still "
        "waiting for its load balancers to report it up (lb-01 says DOWN, check L4CON)\n"},
       {"a_check_that_fails_is_not", Returned(),
        [](ClusterView* v) {

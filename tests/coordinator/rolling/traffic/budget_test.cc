@@ -27,7 +27,8 @@ TEST(Budget, IsOverspentByOneRequestMore) {
   traffic.windows[""].set_failures(2);
   EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value());
   traffic.windows[""].set_failures(3);
-  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic), "3 requests failed; the limit is 2");
+  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic),
+            "3 test requests failed; the limit is 2; see --budget-failed");
 }
 
 TEST(Budget, JudgesSessionsOnlyWhenAskedTo) {
@@ -112,52 +113,26 @@ TEST(Budget, WhatClientsFeltBeforeTheFirstGateIsWhatARolloutMayEnd) {
   EXPECT_TRUE(overspent(v1::NODE_STEP_BASELINE));
 }
 
-struct SlowerCase {
-  const char* name;
-  uint32_t percent;
-  uint32_t before_us;
-  uint32_t now_us;
-  uint64_t answers_before;
-  uint64_t answers_now;
-  bool is_over;
-  bool slower;
-};
-
-const SlowerCase kCases[] = {
-    {"twice_as_slow", 50, 50'000, 100'000, 40, 40, true, true},
-    {"within_the_budget", 50, 50'000, 75'000, 40, 40, true, false},
-    {"just_beyond_it", 50, 50'000, 75'001, 40, 40, true, true},
-    {"ten_times_as_slow_and_yet_fast", 50, 2'000, 20'000, 40, 40, true, false},
-    {"not_fast_any_more", 50, 2'000, 22'001, 40, 40, true, true},
-    {"too_few_before", 50, 50'000, 100'000, 29, 40, true, false},
-    {"too_few_now", 50, 50'000, 100'000, 40, 29, true, false},
-    {"a_cold_start_is_waited_for", 50, 50'000, 100'000, 40, 499, false, false},
-    {"but_not_after_many", 50, 50'000, 100'000, 40, 500, false, true},
-    {"not_judged", 0, 50'000, 100'000, 40, 40, true, false},
-};
-
-class SlowerThanBeforeTest : public testing::TestWithParam<SlowerCase> {};
-
-TEST_P(SlowerThanBeforeTest, IsToldByTheMedians) {
-  Operation operation;
-  operation.spec = EvictSpec();
-  operation.policy = PolicyOf(operation.spec);
-  operation.spec.mutable_budget()->set_slower_percent(GetParam().percent);
-  NodeVisit visit;
-  visit.node = "node-01";
-  v1::NodeLatency& before = (*visit.report.mutable_baseline()->mutable_by_node())["node-01"];
-  before.set_answers(GetParam().answers_before);
-  before.set_p50_us(GetParam().before_us);
+TEST(Budget, WhereNodesAreComparedTheDefaultIsOnlyForTheirAbsence) {
   TrafficView traffic;
-  EXPECT_FALSE(SlowerThanBefore(operation, traffic, visit, GetParam().is_over).has_value()) << "nothing was measured";
-  v1::NodeLatency& now = (*traffic.windows["node-01/bake"].mutable_by_node())["node-01"];
-  now.set_answers(GetParam().answers_now);
-  now.set_p50_us(GetParam().now_us);
-  EXPECT_EQ(SlowerThanBefore(operation, traffic, visit, GetParam().is_over).has_value(), GetParam().slower);
-}
+  traffic.windows[""].set_failures(40);
+  traffic.clients[""].set_unusual(300);
+  CostOfAbsence& cost = traffic.cost_of_absence[WithBudget({}).spec.resource()];
+  EXPECT_FALSE(OverspentBudget(WithBudget({}), traffic).has_value());
 
-INSTANTIATE_TEST_SUITE_P(Each, SlowerThanBeforeTest, testing::ValuesIn(kCases),
-                         [](const testing::TestParamInfo<SlowerCase>& info) { return std::string(info.param.name); });
+  v1::TrafficBudget given;
+  given.set_failed_requests(39);
+  EXPECT_TRUE(OverspentBudget(WithBudget(given), traffic).has_value());
+  given.set_failed_requests(40);
+  given.set_client_errors(299);
+  EXPECT_TRUE(OverspentBudget(WithBudget(given), traffic).has_value());
+
+  cost = {.client_errors = 21};
+  EXPECT_TRUE(OverspentBudget(WithBudget({}), traffic).has_value());
+  cost = {.test_failures = 1};
+  EXPECT_EQ(OverspentBudget(WithBudget({}), traffic),
+            "40 test requests failed as a node was taken out; the limit is 0; see --budget-failed");
+}
 
 // Returns a restart that has finished `nodes`, which were all broken. The last of them has ended the repairs if
 // `are_repairs_over`.

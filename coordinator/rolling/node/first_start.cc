@@ -1,0 +1,121 @@
+#include "coordinator/rolling/node/first_start.h"
+
+#include <algorithm>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "common/proto_time.h"
+#include "coordinator/clearance/clearance.h"
+#include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/node/lb_servers.h"
+
+namespace jettyfleet {
+namespace {
+
+// An application that begins to answer after a long start may need a moment until it is healthy.
+constexpr absl::Duration kTimeAfterFirstAnswer = absl::Seconds(15);
+// The step reports a late start itself, shortly before the runner would report a missed deadline.
+constexpr absl::Duration kDeadlineMargin = absl::Seconds(2);
+constexpr int kLogLinesInResult = 3;
+
+// Returns the node's host if its agent has reported since the new release's unit became active, and otherwise null.
+const HostView* HostWithNewRelease(const NodeRun& run, const StepContext& context) {
+  const bool is_new = context.op.policy.release == Policy::Release::kNew && IsInPlace(context.op, run.node);
+  if (!is_new || context.resource == nullptr || !run.HasReached(v1::NODE_STEP_UNIT_ACTIVE)) return nullptr;
+  return run.HasReached(v1::NODE_STEP_HTTP_READY) ? nullptr : ConnectedNode(context.view, run.node);
+}
+
+absl::Time StartDeadline(const NodeRun& run, const Operation& operation) {
+  return operation.Since(run, v1::NODE_STEP_RESTORE) + FromProto(operation.spec.start_deadline());
+}
+
+StepResult CheckProcess(const NodeRun& run, const HostView& host, const StepContext& context) {
+  const v1::UnitFact* const unit = UnitOf(host, *context.resource);
+  if (unit == nullptr || host.fresh.units < run.Reached(v1::NODE_STEP_UNIT_ACTIVE)) return StepResult::Done();
+  // systemd counts the restarts since the last start that it was asked for.
+  const bool has_exited =
+      unit->active_state() == "failed" || unit->sub_state() == "auto-restart" || unit->restarts() > 0;
+  if (!has_exited) return StepResult::Done();
+  return StepResult::Failed(v1::RESULT_CODE_START_FAILED,
+                            absl::StrCat("node ", run.node, ": the process of ", unit->unit(), " exited while ",
+                                         ReleaseWords(context.op.spec.rollout()), " was starting"));
+}
+
+// The previous version is waited out, because a server may deploy the new archive some time after its start.
+StepResult CheckVersion(const NodeRun& run, const v1::HttpFact& http, const StepContext& context) {
+  const std::string expected = VersionToServe(context.op.spec.rollout(), *context.resource);
+  const auto is_reported = [&http](const std::string& version) { return IsSameVersion(http.version(), version); };
+  if (http.healthy() != v1::ANSWER_YES || expected.empty() || http.version().empty() || is_reported(expected) ||
+      absl::c_any_of(context.op.spec.versions().before(), is_reported)) {
+    return StepResult::Done();
+  }
+  return StepResult::Failed(
+      v1::RESULT_CODE_WRONG_VERSION,
+      absl::StrCat("node ", run.node, ": the archive was pushed as version ", expected,
+                   ", but the application reports version ", http.version(),
+                   "; push it with the version that it reports, or correct health.version in the description"));
+}
+
+StepResult CheckStartDeadline(const NodeRun& run, StepContext* context) {
+  const absl::Time deadline = StartDeadline(run, context->op);
+  context->WakeAt(deadline);
+  if (context->now < deadline) return StepResult::Done();
+  return StepResult::Failed(
+      v1::RESULT_CODE_STILL_STARTING,
+      absl::StrCat("node ", run.node, ": the new release is still starting after ",
+                   absl::FormatDuration(FromProto(context->op.spec.start_deadline())),
+                   " (--start-deadline). It may be migrating a database, so it is left running; wait until the node "
+                   "serves before you resume or roll back",
+                   DescribeStartingLog(run, kLogLinesInResult, *context)));
+}
+
+}  // namespace
+
+bool IsStillStarting(const NodeRun& run, const StepContext& context) {
+  const Operation& operation = context.op;
+  if (!operation.spec.has_start_deadline() || operation.policy.release != Policy::Release::kNew) return false;
+  return IsInPlace(operation, run.node) && run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) &&
+         !run.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !run.HasReached(v1::NODE_STEP_HTTP_READY);
+}
+
+absl::Time FirstStartDeadline(const NodeRun& run, const StepContext& context) {
+  const Operation& operation = context.op;
+  if (!operation.spec.has_start_deadline()) return absl::InfinitePast();
+  if (IsStillStarting(run, context)) return StartDeadline(run, operation) + kDeadlineMargin;
+  // Half of the step's time is left for the rest of the node's return, however long its start has taken.
+  return std::max(run.Reached(v1::NODE_STEP_FIRST_ANSWER) + kTimeAfterFirstAnswer,
+                  run.Reached(v1::NODE_STEP_HTTP_READY) + FromProto(operation.spec.step_deadline()) / 2);
+}
+
+std::string DescribeStartingLog(const NodeRun& run, int lines, const StepContext& context) {
+  const HostView* const host = HostWithNewRelease(run, context);
+  const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, *context.resource);
+  if (unit == nullptr || unit->starting_log().empty()) return "";
+  const auto& log = unit->starting_log();
+  return absl::StrCat("; its log says: ", absl::StrJoin(log.end() - std::min(lines, log.size()), log.end(), " | "));
+}
+
+StepResult FollowFirstStart(const NodeRun& run, StepContext* context) {
+  if (const HostView* const host = HostWithNewRelease(run, *context)) {
+    RETURN_UNLESS_DONE(CheckProcess(run, *host, *context));
+    const v1::HttpFact* const http = HttpOf(*host, *context->resource);
+    // The health check can be on another port than the clients', which may open later.
+    const bool has_answered = http != nullptr && http->status() != 0 && run.HasReached(v1::NODE_STEP_PORT_BOUND) &&
+                              host->fresh.http >= run.Reached(v1::NODE_STEP_UNIT_ACTIVE);
+    if (has_answered) RETURN_UNLESS_DONE(CheckVersion(run, *http, *context));
+    if (has_answered && IsStillStarting(run, *context)) {
+      return context->RecordMilestone(run.node, v1::NODE_STEP_FIRST_ANSWER);
+    }
+  }
+  if (!IsStillStarting(run, *context)) return StepResult::Done();
+  RETURN_UNLESS_DONE(CheckStartDeadline(run, context));
+  // This much time is left on the leases when the start ends, for the rest of the node's return.
+  const absl::Duration needed =
+      std::min(FromProto(context->op.spec.step_deadline()), FromProto(context->op.spec.lease()) / 2);
+  StepResult renewal = ExtendServerLeases(run, needed, context);
+  return renewal.ends_decision() ? renewal : StepResult::Done();
+}
+
+}  // namespace jettyfleet

@@ -1,0 +1,27 @@
+#include "coordinator/rolling/real_traffic/slow_answers.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <vector>
+
+namespace jettyfleet {
+namespace {
+
+constexpr std::size_t kRecentIntervals = 10;
+constexpr double kSlowAnswerMs = 2000;
+// The other responses of an interval may take this many times the node's typical time.
+constexpr double kOrdinarySpread = 3;
+
+}  // namespace
+
+bool SlowAnswerDetector::Add(double responses, double time_ms) {
+  if (responses <= 0) return false;
+  recent_means_ms_.push_back(std::max(0.0, time_ms / responses));
+  if (recent_means_ms_.size() > kRecentIntervals) recent_means_ms_.pop_front();
+  // The lower quartile is typical even if a slow page is requested in every second interval.
+  std::vector<double> sorted(recent_means_ms_.begin(), recent_means_ms_.end());
+  std::sort(sorted.begin(), sorted.end());
+  return time_ms - kOrdinarySpread * sorted[sorted.size() / 4] * responses >= kSlowAnswerMs;
+}
+
+}  // namespace jettyfleet

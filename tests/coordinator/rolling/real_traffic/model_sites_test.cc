@@ -1,0 +1,222 @@
+// Counts false alarms and missed faults on many kinds of modelled site. All runs are seeded. The environment variable
+// MODEL_SEEDS multiplies their number, and each test prints its counts.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <cmath>
+#include <cstdlib>
+#include <iostream>
+#include <string>
+#include <vector>
+
+#include "absl/strings/numbers.h"
+#include "tests/coordinator/rolling/real_traffic/model_site.h"
+
+namespace jettyfleet {
+namespace {
+
+using Affinity = ModelSetup::Affinity;
+
+struct SiteKind {
+  std::string name;
+  ModelSetup setup;
+};
+
+std::string KindName(const testing::TestParamInfo<SiteKind>& info) { return info.param.name; }
+
+// Large sites take longer to model, and each of their rollouts has more nodes to blame.
+int SeedsFor(const ModelSetup& setup) {
+  int factor = 1;
+  const char* const text = std::getenv("MODEL_SEEDS");
+  if (text == nullptr || !absl::SimpleAtoi(text, &factor)) factor = 1;
+  return factor * (setup.nodes <= 3 ? 100 : setup.nodes <= 8 ? 20 : 4);
+}
+
+ModelResponse FailsOneInTwenty(const ModelRequest& request) { return {.status = request.chance < 0.05 ? 500 : 200}; }
+
+ModelResponse TurnsBotsAway(const ModelRequest& request) {
+  return {.status = request.is_from_bot ? 404 : 200, .ms = 10 + 30 * request.chance};
+}
+
+ModelResponse RefusesLostSessions(const ModelRequest& request) {
+  return request.has_lost_session ? ModelResponse{.status = 401} : TurnsBotsAway(request);
+}
+
+ModelResponse RefusesLostSessionsAmong404(const ModelRequest& request) {
+  return {.status = request.has_lost_session ? 401 : request.chance < 0.05 ? 404 : 200};
+}
+
+// Each session begins with a redirect and an expensive login.
+ModelResponse HasLogin(const ModelRequest& request) {
+  if (request.earlier_requests == 0 || request.has_lost_session) return {.status = 302};
+  return {.ms = request.earlier_requests == 1 ? 600.0 : 20.0};
+}
+
+ModelResponse WarmsUp(const ModelRequest& request) {
+  const double cold = request.is_updated ? 1500 * std::exp(-request.seconds_since_return / 15.0) : 0;
+  return {.ms = (20 + cold) * 2 * request.chance};
+}
+
+ModelResponse HasSlowReports(const ModelRequest& request) { return {.ms = request.chance < 0.02 ? 4000.0 : 30.0}; }
+
+std::vector<SiteKind> GoodSites() {
+  std::vector<SiteKind> sites = {
+      {"bots", {.requests_per_second = 12, .session_requests = 10, .bot_seconds = 0.33, .respond = TurnsBotsAway}},
+      {"bots_without_affinity", {.affinity = Affinity::kNone, .bot_seconds = 0.33, .respond = TurnsBotsAway}},
+      {"bots_and_lost_sessions", {.session_requests = 10, .bot_seconds = 0.33, .respond = RefusesLostSessions}},
+      {"rare_5xx",
+       {.session_requests = 20,
+        .respond =
+            [](const ModelRequest& request) { return ModelResponse{.status = request.chance < 0.005 ? 500 : 200}; }}},
+      {"logins", {.requests_per_second = 30, .session_requests = 100, .clients = 200, .respond = HasLogin}},
+      {"warm_up", {.session_requests = 10, .respond = WarmsUp}},
+      {"slow_reports", {.requests_per_second = 30, .session_requests = 10, .respond = HasSlowReports}},
+  };
+  for (const int nodes : {3, 8, 16, 32}) {
+    const std::string size = std::to_string(nodes);
+    sites.push_back(
+        {"usual_5xx_on_" + size, {.nodes = nodes, .requests_per_second = 20 * nodes, .respond = FailsOneInTwenty}});
+    sites.push_back({"sticky_on_" + size,
+                     {.nodes = nodes,
+                      .requests_per_second = 5 * nodes,
+                      .session_requests = 50,
+                      .clients = 20 * nodes,
+                      .respond = RefusesLostSessionsAmong404}});
+  }
+  for (SiteKind& site : sites) site.setup.bake_seconds = 10;
+  // Idle clients find out over minutes that their sessions are lost.
+  for (const int session_requests : {1, 20, 100'000}) {
+    for (const auto& [pages, poll_seconds] : {std::pair(30, 60), std::pair(300, 30), std::pair(300, 300)}) {
+      const std::string name = "idle_" + std::to_string(pages) + "_every_" + std::to_string(poll_seconds) +
+                               "s_sessions_of_" + std::to_string(session_requests);
+      const ModelSetup setup = {.session_requests = session_requests,
+                                .open_pages = pages,
+                                .poll_seconds = poll_seconds,
+                                .bake_seconds = 60,
+                                .respond = RefusesLostSessions};
+      sites.push_back({name, setup});
+      sites.push_back({name + "_among_404", setup});
+      sites.back().setup.respond = RefusesLostSessionsAmong404;
+      sites.push_back({name + "_among_bots", setup});
+      sites.back().setup.bot_seconds = 0.33;
+    }
+  }
+  return sites;
+}
+
+class GoodRelease : public testing::TestWithParam<SiteKind> {};
+
+TEST_P(GoodRelease, IsStoppedAtMostOnceInAHundred) {
+  ModelSetup setup = GetParam().setup;
+  setup.seconds_before = 120;
+  const int seeds = SeedsFor(setup);
+  int stopped = 0;
+  std::string example;
+  for (setup.seed = 1; setup.seed <= static_cast<uint64_t>(seeds); ++setup.seed) {
+    ModelSite site(setup);
+    site.RollOut();
+    if (site.Problem().empty()) continue;
+    ++stopped;
+    example = site.Problem();
+  }
+  std::cout << "stopped: " << stopped << " of " << seeds << " " << GetParam().name << " " << example << "\n";
+  EXPECT_LE(stopped * 100, seeds) << example;
+}
+
+INSTANTIATE_TEST_SUITE_P(Sites, GoodRelease, testing::ValuesIn(GoodSites()), KindName);
+
+std::vector<SiteKind> SitesWithThreeTimesTheErrors() {
+  std::vector<SiteKind> sites;
+  for (const int percent : {2, 5}) {
+    const auto respond = [percent](const ModelRequest& request) {
+      return ModelResponse{.status = request.chance * 100 < (request.is_updated ? 3 : 1) * percent ? 500 : 200};
+    };
+    const std::string name = std::to_string(percent) + "_percent_";
+    for (const int nodes : {3, 8, 16, 32}) {
+      sites.push_back({name + "on_" + std::to_string(nodes),
+                       {.nodes = nodes, .requests_per_second = 20 * nodes, .bake_seconds = 10, .respond = respond}});
+    }
+    sites.push_back({name + "with_few_clients", {.requests_per_second = 12, .bake_seconds = 10, .respond = respond}});
+    sites.push_back({name + "with_long_sessions",
+                     {.requests_per_second = 300, .session_requests = 20'000, .bake_seconds = 10, .respond = respond}});
+  }
+  return sites;
+}
+
+class ThreeTimesTheErrors : public testing::TestWithParam<SiteKind> {};
+
+TEST_P(ThreeTimesTheErrors, AreNeverCalledNoWorse) {
+  ModelSetup setup = GetParam().setup;
+  const int seeds = SeedsFor(setup);
+  int no_worse = 0;
+  int worse = 0;
+  for (setup.seed = 1; setup.seed <= static_cast<uint64_t>(seeds); ++setup.seed) {
+    ModelSite site(setup);
+    site.UpdateNextNode();
+    site.Bake();
+    no_worse += site.traffic.real_traffic.at(0).verdict() == v1::RealTrafficReport::VERDICT_NO_WORSE;
+    worse += !site.Problem().empty();
+  }
+  std::cout << "worse at the first node: " << worse << " of " << seeds << " " << GetParam().name << "\n";
+  EXPECT_EQ(no_worse, 0);
+  const bool has_enough_requests = setup.requests_per_second >= 20 * setup.nodes && setup.session_requests == 1;
+  EXPECT_GE(worse * 4, has_enough_requests ? seeds * 3 : 0);
+}
+
+INSTANTIATE_TEST_SUITE_P(Sites, ThreeTimesTheErrors, testing::ValuesIn(SitesWithThreeTimesTheErrors()), KindName);
+
+// The faults hit one request in eight, at 12 requests a second.
+std::vector<SiteKind> SitesWithBadRelease() {
+  const std::pair<std::string, ModelResponse> faults[] = {{"403", {.status = 403}},
+                                                          {"302", {.status = 302}},
+                                                          {"500", {.status = 500}},
+                                                          {"hang", {.hangs = true}},
+                                                          {"slow", {.ms = 3000}}};
+  std::vector<SiteKind> sites;
+  for (const auto& [name, fault] : faults) {
+    ModelSetup setup = {.requests_per_second = 12,
+                        .session_requests = 10,
+                        .bake_seconds = 10,
+                        .seconds_before = 120,
+                        .seconds_out = 10};
+    setup.respond = [fault = fault](const ModelRequest& request) {
+      return request.is_updated && !request.is_from_bot && request.chance < 0.125 ? fault : TurnsBotsAway(request);
+    };
+    sites.push_back({name, setup});
+    sites.push_back({name + "_without_affinity", setup});
+    sites.back().setup.affinity = Affinity::kNone;
+    sites.push_back({name + "_among_bots", setup});
+    sites.back().setup.bot_seconds = 0.33;
+  }
+  return sites;
+}
+
+class BadRelease : public testing::TestWithParam<SiteKind> {};
+
+TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
+  ModelSetup setup = GetParam().setup;
+  const int seeds = SeedsFor(setup);
+  std::vector<int> harmed;
+  int at_first_node = 0;
+  for (setup.seed = 1; setup.seed <= static_cast<uint64_t>(seeds); ++setup.seed) {
+    ModelSite site(setup);
+    site.RollOut();
+    at_first_node += !site.Problem().empty() && site.operation.visits.size() == 1;
+    harmed.push_back(site.failed);
+  }
+  std::sort(harmed.begin(), harmed.end());
+  std::cout << "stopped at the first node: " << at_first_node << " of " << seeds << ", harmed: median "
+            << harmed[seeds / 2] << ", 90 % " << harmed[seeds * 9 / 10] << " " << GetParam().name << "\n";
+  // Among the bots' 404, more 4xx take longer to show.
+  const bool is_masked = GetParam().name == "403_among_bots";
+  EXPECT_GE(at_first_node * 100, seeds * (is_masked ? 75 : 97));
+  EXPECT_LE(harmed[seeds / 2], is_masked ? 15 : 8);
+  if (!is_masked) {
+    EXPECT_LE(harmed[seeds * 9 / 10], 12);
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Faults, BadRelease, testing::ValuesIn(SitesWithBadRelease()), KindName);
+
+}  // namespace
+}  // namespace jettyfleet
