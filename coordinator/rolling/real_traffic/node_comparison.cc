@@ -92,7 +92,8 @@ NodeComparison::NodeComparison(std::string name, const v1::TrafficBudget& budget
     bound_requests_without_error_[signal.kind] = kMostCarriedRequests;
     // A node that had more errors than the others before its update may go on having them.
     const double ratio = EarlierRatio(signal, before);
-    signals_.emplace_back(SequentialComparison::Rules{.is_urgent = !signal.follows_restart && ratio <= 1},
+    signals_.emplace_back(SequentialComparison::Rules{.is_urgent = !signal.follows_restart && ratio <= 1,
+                                                      .may_move = signal.kind == CountedSignal::kSlowAnswers},
                           before.usual[signal.kind], kErrorTolerance * ratio);
   }
   if (budget.slower_percent() == 0) return;
@@ -207,10 +208,14 @@ void NodeComparison::AddResponseTimes(const ComparedInterval& interval, double r
                     own.test_answers});
   if (!interval.has_real_counts || !has_details_) return;
   // Whatever is uncertain about the test traffic's part of the time counts in the node's favour.
-  real_times_->Add({interval.length,
-                    {own.requests, own.time_ms - own.time_error_ms / 3},
-                    {peers.requests, peers.time_ms + peers.time_error_ms},
-                    real_share * (own.requests + peers.requests)});
+  ResponseTimeComparison::Interval times = {interval.length,
+                                            {own.requests, own.time_ms - own.time_error_ms / 3},
+                                            {peers.requests, peers.time_ms + peers.time_error_ms},
+                                            real_share * (own.requests + peers.requests)};
+  if (before_.site.requests >= kFewestRealRequests) {
+    times.site_rise_ms = interval.site.time_ms - interval.site.requests * before_.site.time_ms / before_.site.requests;
+  }
+  real_times_->Add(times);
 }
 
 bool NodeComparison::IsCounted(const CountedSignal& signal) const {

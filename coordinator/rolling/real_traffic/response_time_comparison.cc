@@ -22,6 +22,8 @@ constexpr double kVerySlowMs = 1000;
 constexpr absl::Duration kPatienceIfVerySlow = absl::Seconds(30);
 // The node is getting faster if the later half of its time has cost less than this part of the earlier half.
 constexpr double kFasterPart = 0.85;
+// The site's time has to rise by this part of the node's excess. The rest allows for chance in the earlier time.
+constexpr double kLeastSiteRise = 0.5;
 
 }  // namespace
 
@@ -47,12 +49,13 @@ ResponseTimeComparison::Interval ResponseTimeComparison::Latest() const {
 }
 
 ResponseTimeComparison::Interval ResponseTimeComparison::SumOfLatest(double requests, absl::Duration length) const {
-  Interval sum;
+  Interval sum = {.site_rise_ms = 0};
   for (auto interval = intervals_.rbegin(); interval != intervals_.rend(); ++interval) {
     sum.length += interval->length;
     sum.node.Add(interval->node);
     sum.peers.Add(interval->peers);
     sum.allowed_requests += interval->allowed_requests;
+    sum.site_rise_ms += interval->site_rise_ms;
     if (sum.node.requests >= requests && sum.length >= length) break;
   }
   sum.allowed_requests = std::max(sum.allowed_requests, sum.node.requests);
@@ -62,7 +65,9 @@ ResponseTimeComparison::Interval ResponseTimeComparison::SumOfLatest(double requ
 bool ResponseTimeComparison::ExceedsTolerance(const Interval& sum) const {
   const double peers_ms = std::max(0.0, sum.peers.PerRequest());
   const double limit_ms = std::max(tolerance_ * peers_ms, peers_ms + absl::ToDoubleMilliseconds(kLeastSlower));
-  return sum.node.cost - rounding_ms_ > limit_ms * sum.allowed_requests;
+  // If the site as a whole takes no longer, a client with expensive requests has only moved to the node.
+  const bool has_site_slowed = sum.site_rise_ms >= kLeastSiteRise * (sum.node.cost - peers_ms * sum.allowed_requests);
+  return has_site_slowed && sum.node.cost - rounding_ms_ > limit_ms * sum.allowed_requests;
 }
 
 bool ResponseTimeComparison::HasGotFasterWithin(absl::Duration time) const {

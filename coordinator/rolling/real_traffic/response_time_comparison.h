@@ -3,6 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_REAL_TRAFFIC_RESPONSE_TIME_COMPARISON_H_
 
 #include <deque>
+#include <limits>
 
 #include "absl/time/time.h"
 #include "coordinator/rolling/real_traffic/sequential_comparison.h"
@@ -20,6 +21,8 @@ class ResponseTimeComparison {
     // The node may take as long in total as its peers would for this many requests. It exceeds the node's requests
     // while the node gets mostly new sessions, whose first pages are often expensive.
     double allowed_requests = 0;
+    // All nodes together took this much longer than they would have before the update, if that is known.
+    double site_rise_ms = std::numeric_limits<double>::infinity();
   };
 
   // The node may take `tolerance` times as long as its peers. Up to `rounding_ms` of the node's total time can be an

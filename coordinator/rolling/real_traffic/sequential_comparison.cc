@@ -31,7 +31,7 @@ constexpr double kMostBeyondExpected = 12;
 // This is the logarithm of the evidence that rules out three times the errors.
 constexpr double kRulesOutTriple = 6;
 
-// A suspicion ends once the node has answered this many requests in a row at no cost.
+// A suspicion ends once the node has answered this many requests at no cost, or at none that is new to the site.
 constexpr double kRequestsThatClear = 100;
 constexpr double kFewestCleanRequests = 100;
 constexpr double kFewestPastRequests = 30;
@@ -112,13 +112,16 @@ bool SequentialComparison::IsWorse() const {
   return intervals_against_node_ >= kFewestIntervalsAgainstNode && Evidence() >= Threshold() && HasSiteCostRisen();
 }
 
-bool SequentialComparison::IsDoubtful() const {
-  return Evidence() >= kDoubtfulEvidence && requests_since_cost_ < kRequestsThatClear;
+bool SequentialComparison::IsDoubtful() const { return Evidence() >= kDoubtfulEvidence && !IsCleared(); }
+
+bool SequentialComparison::IsCleared() const {
+  const bool has_only_moved = rules_.may_move && run_.node.requests >= kRequestsThatClear && !HasSiteCostRisen();
+  return has_only_moved || requests_since_cost_ >= kRequestsThatClear;
 }
 
 bool SequentialComparison::IsSuspect() const {
   if (node_.cost <= 0 || node_.requests <= 0 || peers_.requests <= 0) return false;
-  if (requests_since_cost_ >= kRequestsThatClear) return false;
+  if (IsCleared()) return false;
   const auto clearly_exceeds = [this](double expected) {
     return node_.cost > std::max(tolerance_ * expected, expected + std::sqrt(expected));
   };

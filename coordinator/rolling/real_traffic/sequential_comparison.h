@@ -35,6 +35,8 @@ class SequentialComparison {
   struct Rules {
     // A flood of errors on the node alone is enough after two intervals.
     bool is_urgent = false;
+    // A single client can cause the cost and take it along to another node, as by asking for long reports.
+    bool may_move = false;
   };
   struct Interval {
     RequestCost node;
@@ -75,6 +77,7 @@ class SequentialComparison {
   double Evidence() const;
   double Threshold() const;
   bool HasSiteCostRisen() const;
+  bool IsCleared() const;
 
   Rules rules_;
   double tolerance_;

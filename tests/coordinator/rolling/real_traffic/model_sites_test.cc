@@ -59,6 +59,14 @@ ModelResponse WarmsUp(const ModelRequest& request) {
 
 ModelResponse HasSlowReports(const ModelRequest& request) { return {.ms = request.chance < 0.02 ? 4000.0 : 30.0}; }
 
+// One client asks for one long report after the other, and moves to the first node when that returns.
+auto HasClientWithReports() {
+  return [has_moved = false, requests = 0](const ModelRequest& request) mutable {
+    has_moved = has_moved || request.is_updated;
+    return ModelResponse{.ms = request.node == (has_moved ? 0 : 1) && ++requests % 30 == 0 ? 3000.0 : 10.0};
+  };
+}
+
 std::vector<SiteKind> GoodSites() {
   std::vector<SiteKind> sites = {
       {"bots", {.requests_per_second = 12, .session_requests = 10, .bot_seconds = 0.33, .respond = TurnsBotsAway}},
@@ -70,6 +78,7 @@ std::vector<SiteKind> GoodSites() {
             [](const ModelRequest& request) { return ModelResponse{.status = request.chance < 0.005 ? 500 : 200}; }}},
       {"logins", {.requests_per_second = 30, .session_requests = 100, .clients = 200, .respond = HasLogin}},
       {"warm_up", {.session_requests = 10, .respond = WarmsUp}},
+      {"client_with_reports", {.requests_per_second = 30, .seconds_before = 120, .respond = HasClientWithReports()}},
       {"slow_reports", {.requests_per_second = 30, .session_requests = 10, .respond = HasSlowReports}},
   };
   for (const int nodes : {3, 8, 16, 32}) {
