@@ -12,6 +12,7 @@ PAGE = '<%@ page session="{session}" contentType="text/plain" trimDirectiveWhite
 # The judge asks it of each node, whatever jettyfleet was told to ask.
 HEALTH = PAGE.format(session="false") + "at=<%= request.getLocalAddr() %> version={version}\n"
 SLEEPS = "<%! public void jspInit() {{ try {{ Thread.sleep({seconds}000L); }} catch (Exception error) {{}} }} %>"
+WARMS_UP = "<%! int cold = {requests}; %><% Thread.sleep(Math.max(0, cold--)); %>"
 AT_START = """<servlet><servlet-name>first</servlet-name><jsp-file>/first.jsp</jsp-file>
 <load-on-startup>1</load-on-startup></servlet>"""
 CONFIDENTIAL = """<security-constraint><web-resource-collection><web-resource-name>all</web-resource-name>
@@ -27,9 +28,12 @@ def release(application: Application, version: str) -> bytes:
             PAGE.format(session="true") + f'<% response.sendRedirect("{application.login}"); %>'
         ).encode()
     more = CONFIDENTIAL if application.only_https else ""
-    if application.start_seconds:
+    if application.cold_requests:
+        files["index.jsp"] += WARMS_UP.format(requests=application.cold_requests).encode()
+    start_seconds = application.start_seconds + (0 if version.startswith("1.") else application.migration_seconds)
+    if start_seconds:
         more += AT_START
-        files["first.jsp"] = SLEEPS.format(seconds=application.start_seconds).encode()
+        files["first.jsp"] = SLEEPS.format(seconds=start_seconds).encode()
     files["WEB-INF/web.xml"] = files["WEB-INF/web.xml"].replace(
         b"<welcome-file-list>", more.encode() + b"<welcome-file-list>"
     )

@@ -50,6 +50,8 @@ class Application:
     login: str = ""  # to which every page but the health page redirects
     only_https: bool = False
     page_ms: int = 0
+    cold_requests: int = 0  # So many first requests for the start page are slow.
+    migration_seconds: int = 0  # A release after the first one needs this much longer to start.
     same_times: bool = False  # all entries of all releases have one time, as reproducible builds make them
     megabytes: int = 0  # beside what is needed
 

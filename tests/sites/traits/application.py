@@ -17,6 +17,18 @@ def start_takes_over_a_minute(site: Site) -> None:
     site.application.start_seconds = 65
 
 
+@trait(one_of="start")
+def new_release_migrates(site: Site) -> None:
+    """A new release needs 80 s until it answers, as with a migration. The old one has always started at once."""
+    site.application.migration_seconds = 80
+
+
+@trait()
+def warms_up(site: Site) -> None:
+    """After a start, the first 150 pages take up to 150 ms longer, as a JVM's do."""
+    site.application.cold_requests = 150
+
+
 @trait()
 def pages_take_a_while(site: Site) -> None:
     """Every page takes 300 ms."""
