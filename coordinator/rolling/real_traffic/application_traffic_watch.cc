@@ -282,8 +282,14 @@ double ApplicationTrafficWatch::ChargeUnplacedFailures(const Operation& operatio
 }
 
 ApplicationTrafficWatch::Groups ApplicationTrafficWatch::GroupsOf(const TrafficInterval& interval) const {
+  // If the load balancer finds all nodes down, it says nothing about any one of them, and they remain each other's
+  // peers.
+  const bool are_all_down = absl::c_all_of(interval.nodes, [this](const auto& entry) {
+    return entry.second.is_down || RoleOf(entry.first, entry.second) == NodeRole::kOut;
+  });
   Groups groups;
-  for (const auto& [name, node] : interval.nodes) {
+  for (auto [name, node] : interval.nodes) {
+    node.is_down = node.is_down && !are_all_down;
     const NodeRole role = RoleOf(name, node);
     (role == NodeRole::kOld   ? groups.old_nodes
      : role == NodeRole::kOut ? groups.out_nodes

@@ -130,6 +130,18 @@ void ModelSite::RunSeconds(int seconds) {
   for (int i = 0; i < seconds && Problem().empty(); ++i) RunSecond();
 }
 
+void ModelSite::RunWithAllNodesDown(int seconds) {
+  for (const bool are_down : {true, false}) {
+    are_all_down_ = are_down;
+    for (auto& [name, balancer] : view.load_balancers) {
+      for (v1::LbServerFact& server : *balancer.report.mutable_lb_servers()) {
+        server.set_is_down(are_down ? v1::ANSWER_YES : v1::ANSWER_NO);
+      }
+    }
+    if (are_down) RunSeconds(seconds);
+  }
+}
+
 std::string ModelSite::Problem() const {
   const v1::RealTrafficReport* const worse =
       FindBy(traffic.real_traffic, &v1::RealTrafficReport::verdict, v1::RealTrafficReport::VERDICT_WORSE);
@@ -139,6 +151,7 @@ std::string ModelSite::Problem() const {
 double ModelSite::Random() { return static_cast<double>(generator_() >> 11) * 0x1p-53; }
 
 void ModelSite::Send(Client* client, bool is_probe) {
+  if (are_all_down_) return;
   const bool is_bound = client->node >= 0 && setup_.affinity != ModelSetup::Affinity::kNone;
   const bool has_lost_session =
       is_bound && (nodes_[client->node].is_out || nodes_[client->node].restarts != client->restarts_seen);
@@ -209,6 +222,8 @@ void ModelSite::SendProbeRequests(int count) {
     traffic.users[user].cookies = absl::StrCat("JSESSIONID=abc; SERVER=s-", NodeName(probe_users_[user].node));
     ++traffic.users[user].requests;
     traffic.windows[""].set_requests(probe_requests_);
+    traffic.users[user].failures += are_all_down_;
+    traffic.windows[""].set_failures(traffic.windows[""].failures() + are_all_down_);
   }
 }
 

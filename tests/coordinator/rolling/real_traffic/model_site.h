@@ -82,6 +82,8 @@ class ModelSite {
   // Waits as the bake step does, and returns the number of seconds.
   int Bake();
   void RunSeconds(int seconds);
+  // The load balancers find all nodes down for this long, and answer every request with an error themselves.
+  void RunWithAllNodesDown(int seconds);
   void RestartCoordinator() { watch_ = RealTrafficWatch(); }
 
   // Returns the reason of the node that was found worse, or "".
@@ -135,6 +137,7 @@ class ModelSite {
   // These are the sums behind HAProxy's average response time, by balancer and node.
   std::vector<std::vector<uint64_t>> time_sums_;
   std::vector<SlowRequest> slow_requests_;
+  bool are_all_down_ = false;
   int bot_requests_due_ = 0;
   std::size_t balanced_ = 0;
   std::size_t probe_requests_ = 0;

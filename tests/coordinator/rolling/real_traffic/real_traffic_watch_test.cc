@@ -195,6 +195,18 @@ TEST(RealTrafficWatch, AnOutageAtAnyTimeBlamesNoNodeAndHidesNoFault) {
   }
 }
 
+TEST(RealTrafficWatch, AnOutageThatTheLoadBalancerNoticesBlamesNoNode) {
+  for (int begins = 0; begins < 30; ++begins) {
+    ModelSite site({.requests_per_second = 12, .session_requests = 10});
+    site.UpdateNextNode();
+    site.RunSeconds(begins);
+    site.RunWithAllNodesDown(12);
+    EXPECT_TRUE(site.traffic.site_problem.has_value()) << "from second " << begins;
+    site.RunSeconds(30);
+    EXPECT_EQ(site.Problem(), "") << "from second " << begins;
+  }
+}
+
 TEST(RealTrafficWatch, ErrorsOfTheOldReleaseAloneDoNotHoldTheRollout) {
   bool has_migrated = false;
   ModelSite site({.respond = [&](const ModelRequest& request) {
