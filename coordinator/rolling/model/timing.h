@@ -13,7 +13,8 @@ namespace jettyfleet {
 // to be written and kept, which makes a little more.
 inline absl::Duration StagingTime(uint64_t size, uint64_t rate) {
   constexpr uint64_t kSlowest = 1 << 20;
-  const double seconds = static_cast<double>(size) / static_cast<double>(rate == 0 ? kSlowest : std::min(rate, kSlowest));
+  const double seconds =
+      static_cast<double>(size) / static_cast<double>(rate == 0 ? kSlowest : std::min(rate, kSlowest));
   return std::max(absl::Seconds(seconds) + absl::Minutes(3), absl::Minutes(20));
 }
 // Agents refuse what may take longer.
@@ -45,10 +46,10 @@ inline constexpr absl::Duration kDaemonSettle = absl::Seconds(12);
 inline constexpr absl::Duration kShortestHold = absl::Seconds(15);
 
 inline constexpr absl::Duration kClientsPoll = absl::Seconds(1);
-// So many answers are enough while all nodes serve, where nobody asks for a baseline's length: with fewer the 99th percentile
-// is just the slowest one, and a hundred without a failure say, with 95 % certainty, that fewer than 3 % fail. What fails
-// more rarely is found while a node is out. The baselines of one operation count together, with kFewestAnswers since a node
-// came back.
+// So many answers are enough while all nodes serve, where nobody asks for a baseline's length: with fewer the 99th
+// percentile is just the slowest one, and a hundred without a failure say, with 95 % certainty, that fewer than 3 %
+// fail. What fails more rarely is found while a node is out. The baselines of one operation count together, with
+// kFewestAnswers since a node came back.
 inline constexpr uint32_t kEnoughAnswers = 100;
 inline constexpr absl::Duration kAnswersPoll = absl::Milliseconds(50);
 // Traffic measured before a node once more, by a coordinator that was started again meanwhile: 150 requests at the

@@ -56,8 +56,8 @@ FAULTS = {
 def build_war(version: str, trait: str = "", broken_node: str = "") -> bytes:
     """`trait` is a key of FAULTS, "warm-up" or "slow first start". The front page is never faulty."""
     end = f'%>node=<%= node %> version={version}\n'
-    files = {"WEB-INF/web.xml": WEB_XML,
-             "health.jsp": COMMON + end + (MIGRATION.replace("VERSION", version) if trait == "slow first start" else "")}
+    migration = MIGRATION.replace("VERSION", version) if trait == "slow first start" else ""
+    files = {"WEB-INF/web.xml": WEB_XML, "health.jsp": COMMON + end + migration}
     for page, milliseconds in MILLISECONDS.items():
         is_faulty = page == "checkout" or (page != "index" and trait in ("10 % of 500", "last node only"))
         code = FAULTS.get(trait, "").replace("BROKEN", broken_node) if is_faulty else ""

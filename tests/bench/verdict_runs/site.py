@@ -60,7 +60,8 @@ class Site:
         try:
             self._start("database", f"{FOLDER}/database.py")
             self._ops("jettyfleet", "apply", "-f", f"{FOLDER}/shop.yaml", "--why", "benchmark")
-            self._ops("jettyfleet", "rollout", "start", "--archive", self._push(""), "--bake", "0s", "--why", "benchmark")
+            self._ops("jettyfleet", "rollout", "start", "--archive", self._push(""), "--bake", "0s",
+                      "--why", "benchmark")
             self._start("visitors", f"{FOLDER}/visitors.py", f"{FOLDER}/mode")
             time.sleep(20)
             yield self

@@ -304,7 +304,8 @@ class Rollout(Work):
     def __init__(self, lab: Lab) -> None:
         super().__init__(lab)
         self.version = f"1.{time.time_ns() // 1_000_000}"
-        self.options = ("--archive", push(lab, wars.counter(self.version), self.version), "--bake", "5s", *PATIENT, "--why", "lab test")
+        self.options = ("--archive", push(lab, wars.counter(self.version), self.version), "--bake", "5s", *PATIENT,
+                        "--why", "lab test")
         self.began = time.time()
         self.id = self.begin()
 

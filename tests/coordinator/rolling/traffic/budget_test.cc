@@ -80,8 +80,7 @@ TEST(Budget, JudgesTheSlowestOfAHundredWhileANodeIsOut) {
   told->set_requests(1000);
   told->set_p99_us(300'000);
   EXPECT_TRUE(
-      OverspentBudget(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {})
-          .has_value());
+      OverspentBudget(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {}).has_value());
 }
 
 TEST(Budget, CountsWhatAnEarlierLifeSaw) {
@@ -95,9 +94,10 @@ TEST(Budget, CountsWhatAnEarlierLifeSaw) {
   EXPECT_FALSE(
       OverspentBudget(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended}, Noon()), traffic)
           .has_value());
-  EXPECT_TRUE(OverspentBudget(
-                  OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()), traffic)
-                  .has_value());
+  EXPECT_TRUE(
+      OverspentBudget(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()),
+                      traffic)
+          .has_value());
 }
 
 TEST(Budget, WhatClientsFeltBeforeTheFirstGateIsWhatARolloutMayEnd) {
