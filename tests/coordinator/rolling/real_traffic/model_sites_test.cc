@@ -218,10 +218,11 @@ TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
             << harmed[seeds / 2] << ", 90 % " << harmed[seeds * 9 / 10] << " " << GetParam().name << "\n";
   // Among the bots' 404, more 4xx take longer to show.
   const bool is_masked = GetParam().name == "403_among_bots";
-  EXPECT_GE(at_first_node * 100, seeds * (is_masked ? 75 : 97));
+  EXPECT_GE(at_first_node * 100, seeds * (is_masked ? 80 : 97));
   EXPECT_LE(harmed[seeds / 2], is_masked ? 15 : 8);
   if (!is_masked) {
-    EXPECT_LE(harmed[seeds * 9 / 10], 12);
+    // Without affinity, a node gets its full share at once, while its slow responses do not count yet.
+    EXPECT_LE(harmed[seeds * 9 / 10], GetParam().name == "slow_without_affinity" ? 12 : 10);
   }
 }
 
