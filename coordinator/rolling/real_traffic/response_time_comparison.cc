@@ -16,10 +16,10 @@ constexpr absl::Duration kShortestTimedPeriod = absl::Seconds(3);
 constexpr double kAsFastAsPeers = 1.2;
 constexpr std::size_t kMostIntervals = 240;
 // A node may be slow for this long without getting faster, since caches can take a minute to fill.
-constexpr absl::Duration kPatience = absl::Seconds(70);
+constexpr absl::Duration kGracePeriod = absl::Seconds(70);
 // Clients suffer more from a node that takes this much longer for each request, so it gets less time.
 constexpr double kVerySlowMs = 1000;
-constexpr absl::Duration kPatienceIfVerySlow = absl::Seconds(30);
+constexpr absl::Duration kGracePeriodIfVerySlow = absl::Seconds(30);
 // The node is getting faster if the later half of its time has cost less than this part of the earlier half.
 constexpr double kFasterPart = 0.85;
 // The site's time has to rise by this part of the node's excess. The rest allows for chance in the earlier time.
@@ -39,10 +39,10 @@ void ResponseTimeComparison::Add(const Interval& interval) {
   const double as_fast_ms = kAsFastAsPeers * latest.peers.PerRequest() + absl::ToDoubleMilliseconds(kLeastSlower) / 2;
   is_slow_ = was_slow_lately && very_latest.node.cost > as_fast_ms * very_latest.allowed_requests;
   slow_for_ = was_slow_lately ? slow_for_ + interval.length : absl::ZeroDuration();
-  is_getting_faster_ = is_slow_ && HasGotFasterWithin(std::min(slow_for_, Patience() * 6 / 7));
+  is_getting_faster_ = is_slow_ && HasGotFasterWithin(std::min(slow_for_, GracePeriod() * 6 / 7));
 }
 
-bool ResponseTimeComparison::IsWorse() const { return is_slow_ && !is_getting_faster_ && slow_for_ >= Patience(); }
+bool ResponseTimeComparison::IsWorse() const { return is_slow_ && !is_getting_faster_ && slow_for_ >= GracePeriod(); }
 
 ResponseTimeComparison::Interval ResponseTimeComparison::Latest() const {
   return SumOfLatest(kTimedAnswers, kTimedPeriod);
@@ -77,9 +77,9 @@ bool ResponseTimeComparison::HasGotFasterWithin(absl::Duration time) const {
   return later.PerRequest() < kFasterPart * earlier.PerRequest();
 }
 
-absl::Duration ResponseTimeComparison::Patience() const {
+absl::Duration ResponseTimeComparison::GracePeriod() const {
   const Interval latest = Latest();
-  return latest.node.PerRequest() - latest.peers.PerRequest() >= kVerySlowMs ? kPatienceIfVerySlow : kPatience;
+  return latest.node.PerRequest() - latest.peers.PerRequest() >= kVerySlowMs ? kGracePeriodIfVerySlow : kGracePeriod;
 }
 
 }  // namespace jettyfleet

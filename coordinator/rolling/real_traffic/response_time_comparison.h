@@ -43,7 +43,7 @@ class ResponseTimeComparison {
   Interval SumOfLatest(double requests, absl::Duration length) const;
   bool ExceedsTolerance(const Interval& sum) const;
   bool HasGotFasterWithin(absl::Duration time) const;
-  absl::Duration Patience() const;
+  absl::Duration GracePeriod() const;
 
   double tolerance_;
   double rounding_ms_;
