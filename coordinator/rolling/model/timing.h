@@ -60,6 +60,8 @@ inline constexpr absl::Duration kLongestSleep = absl::Seconds(5);
 
 // nft, systemctl and a few files: 0.02 to 0.8 s on a busy lab (540 looks, median 0.14).
 inline constexpr absl::Duration kLookTimeout = absl::Seconds(5);
+// A node that is asked again may be overloaded. Both attempts together fit into the default limit of an audit.
+inline constexpr absl::Duration kRepeatedLookTimeout = absl::Seconds(20);
 // cibadmin, a copy of the CIB, and crm_simulate: 0.14 to 1.2 s on a busy lab (52 of them, median 0.35).
 inline constexpr absl::Duration kPredictTimeout = absl::Seconds(10);
 // A prediction that was made while the previous node returned is used if the node's turn comes within this time.
@@ -84,6 +86,8 @@ inline constexpr absl::Duration kShortestBake = absl::Seconds(3);
 inline constexpr absl::Duration kLongestSiteProblem = absl::Minutes(2);
 // A bake time is extended by at most this, to get enough real requests or to settle a suspicion.
 inline constexpr absl::Duration kLongerForRealTraffic = absl::Minutes(2);
+// This shorter extension applies if most faults would have shown already, or could only affect one node.
+inline constexpr absl::Duration kLongerToConfirm = absl::Seconds(30);
 // What is slower by less than this is not called so, however fast it was: on a busy machine the response times of two
 // runs of the same application differ by a few milliseconds (measured).
 inline constexpr absl::Duration kLeastSlower = absl::Milliseconds(20);

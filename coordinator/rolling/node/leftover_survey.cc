@@ -43,8 +43,10 @@ StepResult RequestLeftoverLists(const LeftoverSurvey& survey, StepContext* conte
     const absl::Time due = NextLeftoverRequestAt(survey, node, *context);
     context->WakeAt(due);
     if (context->now < due) continue;
-    all.Merge(context->Send(node, node, LeftoverRequestIdPrefix(survey, node, *context),
-                            ListLeftoversAction(survey, node, *context), kLookTimeout));
+    const std::string purpose = LeftoverRequestIdPrefix(survey, node, *context);
+    const bool is_repeated = context->op.LastAttempt(purpose) != nullptr;
+    all.Merge(context->Send(node, node, purpose, ListLeftoversAction(survey, node, *context),
+                            is_repeated ? kRepeatedLookTimeout : kLookTimeout));
   }
   return all;
 }

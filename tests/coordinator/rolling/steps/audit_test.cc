@@ -1,6 +1,7 @@
 // Tests the decisions of the step `audit`.
 #include "tests/coordinator/rolling/records/audit.h"
 
+#include "coordinator/rolling/decide.h"
 #include "tests/coordinator/rolling/decide_case.h"
 #include "tests/coordinator/rolling/records/returning_node.h"
 
@@ -101,6 +102,19 @@ std::vector<DecideCase> CasesWithAudits() {
 }
 
 INSTANTIATE_TEST_SUITE_P(AuditWithAudits, Decides, testing::ValuesIn(CasesWithAudits()), CaseName);
+
+TEST(Audit, ANodeThatIsAskedAgainGetsMoreTime) {
+  const auto time_to_answer = [](const Records& records) {
+    const absl::Time now = Noon() + absl::Seconds(22);
+    const Decision decision = Decide(OperationFrom(records, Noon()), HealthyView(now), {}, now);
+    return FromProto(decision.actions.at(0).action.timeout());
+  };
+  v1::Leftovers too_slow = NothingLeft();
+  too_slow.mutable_lease_units()->set_error("systemctl list-units: timed out");
+  EXPECT_EQ(time_to_answer(Auditing()), absl::Seconds(5));
+  EXPECT_EQ(time_to_answer(With(Auditing(), AllLooked("node-01/after", absl::Seconds(20), too_slow))),
+            absl::Seconds(20));
+}
 
 }  // namespace
 }  // namespace jettyfleet
