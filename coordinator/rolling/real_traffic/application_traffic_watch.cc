@@ -20,10 +20,14 @@ using Peers = ComparedInterval::Peers;
 // A release is watched for so many real requests before the rollout goes on. A fault that hits one request in ten has
 // then shown with a probability of 99.9 %.
 constexpr double kRequestsThatProveRelease = 65;
+// Where requests come slowly, these have to do. The same fault has then shown with a probability of 96 %.
+constexpr double kRequestsThatShowMostFaults = 30;
 // A suspicion that has not led to a verdict after so many requests does not speak against the release any more.
 constexpr double kRequestsThatOutlastSuspicion = 300;
 // A later node only has to show that it is not broken itself.
 constexpr double kRequestsThatProveNode = 20;
+// Among so many requests, some go beyond the first page of a visit.
+constexpr double kRequestsThatShowBrokenNode = 10;
 // What is usual is mostly taken from the last half minute, so that an earlier outage is soon forgotten.
 constexpr double kWeightOfEarlierUsual = 0.97;
 // If nearly all test requests fail, it cannot be the fault of some nodes.
@@ -354,7 +358,8 @@ void ApplicationTrafficWatch::RememberPast(const TrafficInterval& interval, cons
     is_any_out = true;
     for (const CountedSignal& signal : kCountedSignals) {
       if (signal.ShowsLostSessions()) {
-        past.lost_sessions[signal.kind].AddIntervalWhileOut(signal.Of(groups.site), interval.length);
+        past.lost_sessions[signal.kind].AddIntervalWhileOut(
+            {signal.Of(groups.site), interval.length, node.is_disabled});
       }
     }
   }
@@ -458,13 +463,31 @@ std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const O
                                 static_cast<uint64_t>(kFewestTimedAnswers), kLongerForAnswers};
     }
   }
-  if (!bakes || comparisons_.empty() || !HasEnoughRealTraffic() || HasReleaseHadEnoughRequests()) return std::nullopt;
+  if (!bakes || comparisons_.empty() || !HasEnoughRealTraffic()) return std::nullopt;
+  if (!HasReleaseHadEnoughRequests()) return AwaitedRequestsOfRelease();
+  return operation.AllVisited() ? AwaitedRequestsOfLastNode() : std::nullopt;
+}
+
+std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::AwaitedRequestsOfRelease() const {
   const NodeComparison& latest = comparisons_.back();
-  const double missing = kFewestRealRequests - RequestsOfRelease();
+  const double requests = RequestsOfRelease();
+  const double missing = kRequestsThatShowMostFaults - requests;
   if (!latest.MayGetRequestsWithin(missing / std::ssize(comparisons_), kLongerForRealTraffic)) return std::nullopt;
   return AwaitedRealTraffic{.node = latest.node(),
-                            .requests = static_cast<uint64_t>(std::min(RequestsOfRelease(), kRequestsThatProveRelease)),
-                            .needed = static_cast<uint64_t>(kRequestsThatProveRelease)};
+                            .requests = static_cast<uint64_t>(std::min(requests, kRequestsThatProveRelease)),
+                            .needed = static_cast<uint64_t>(kRequestsThatProveRelease),
+                            .longest = missing > 0 ? kLongerForRealTraffic : kLongerToConfirm};
+}
+
+// With sticky sessions, the last node can pass its bake time without a single client, and nothing watches it later.
+std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::AwaitedRequestsOfLastNode() const {
+  const NodeComparison& last = comparisons_.back();
+  const double missing = kRequestsThatShowBrokenNode - last.ProvenRequests();
+  if (missing <= 0 || !last.MayGetRequestsWithin(missing, kLongerToConfirm)) return std::nullopt;
+  return AwaitedRealTraffic{.node = last.node(),
+                            .requests = static_cast<uint64_t>(last.ProvenRequests()),
+                            .needed = static_cast<uint64_t>(kRequestsThatShowBrokenNode),
+                            .longest = kLongerToConfirm};
 }
 
 bool ApplicationTrafficWatch::AreLatestNodesProven(const Operation& operation) const {

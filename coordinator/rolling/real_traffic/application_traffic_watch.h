@@ -86,6 +86,8 @@ class ApplicationTrafficWatch {
   void CompareReleases(const Operation& operation, const Groups& groups, const RequestCounts& evidence,
                        ComparedInterval common);
   NodeRole RoleOf(const std::string& name, const NodeTraffic& node) const;
+  std::optional<AwaitedRealTraffic> AwaitedRequestsOfRelease() const;
+  std::optional<AwaitedRealTraffic> AwaitedRequestsOfLastNode() const;
   double RealRequestsPerSecond() const;
   bool HasEnoughRealTraffic() const;
   double RequestsOfRelease() const;

@@ -9,20 +9,30 @@ namespace {
 // So many lost sessions could have been noticed while the node was out, although by chance none was.
 constexpr double kUnseenLosses = 1.2;
 constexpr double kShortestAbsenceSeconds = 10;
+// Active clients find out within so many intervals after their node has stopped serving them.
+constexpr int kIntervalsOfActiveClients = 6;
+
+bool ExceedsUsual(const RequestCost& seen, double usual, double deviations) {
+  const double expected = usual * std::max(0.0, seen.requests);
+  return seen.cost > expected + deviations * std::sqrt(expected) + std::min(1.0, expected * 10);
+}
 
 }  // namespace
 
 bool LostSessionRate::WereSessionsLost(double usual) const {
-  // Active clients find out in the first seconds, and idle ones over the entire time.
-  RequestCost so_far;
+  RequestCost at_first;
+  RequestCost without_bursts;
+  int disabled_intervals = 0;
   for (const Interval& interval : while_out_) {
-    so_far.Add(interval.site);
-    const double expected = usual * std::max(0.0, so_far.requests);
-    // Little is asked of the entire time, because losses that were overlooked would be blamed on the release.
-    const double deviations = &interval == &while_out_.back() ? 0.5 : 2;
-    if (so_far.cost > expected + deviations * std::sqrt(expected) + std::min(1.0, expected * 10)) return true;
+    disabled_intervals += interval.is_disabled ? 1 : 0;
+    if (disabled_intervals <= kIntervalsOfActiveClients) at_first.Add(interval.site);
+    // Little is asked of the first seconds, because losses that were overlooked would be blamed on the release.
+    if (ExceedsUsual(at_first, usual, /*deviations=*/0.5)) return true;
+    // Idle clients find out one by one, so a later burst is a scanner's.
+    const double most = 1 + 2 * usual * std::max(0.0, interval.site.requests);
+    without_bursts.Add({interval.site.requests, std::min(interval.site.cost, most)});
   }
-  return false;
+  return ExceedsUsual(without_bursts, usual, /*deviations=*/2);
 }
 
 double LostSessionRate::PerSecond(double usual) const {

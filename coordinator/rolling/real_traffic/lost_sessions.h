@@ -20,22 +20,24 @@ struct ExpectedLosses {
 // node is out, such clients get the same responses from the other nodes, and they become fewer with time.
 class LostSessionRate {
  public:
-  // Adds the entire site's responses of one class during an interval in which the node was out.
-  void AddIntervalWhileOut(const RequestCost& site, absl::Duration length) { while_out_.push_back({site, length}); }
+  struct Interval {
+    // These are the entire site's responses of one class.
+    RequestCost site;
+    absl::Duration length;
+    // The node's drain is over, so that its clients go to other nodes.
+    bool is_disabled = false;
+  };
+
+  void AddIntervalWhileOut(const Interval& interval) { while_out_.push_back(interval); }
 
   // In both functions, `usual` is the share of all requests that get such a response while no node is out.
 
-  // Returns true if the site had clearly more such responses while the node was out.
+  // Returns true if the site had more such responses while the node was out.
   bool WereSessionsLost(double usual) const;
   // Returns an upper estimate of the responses per second.
   double PerSecond(double usual) const;
 
  private:
-  struct Interval {
-    RequestCost site;
-    absl::Duration length;
-  };
-
   std::vector<Interval> while_out_;
 };
 

@@ -21,7 +21,7 @@ constexpr int kSlowAnswersAfterSettling = 2;
 // Idle clients with a session are expected for this long after the node's return.
 constexpr absl::Duration kLongestIdleSession = absl::Minutes(30);
 // If no lost session showed while the node was out, at most this part of its bound requests is taken to find one.
-constexpr double kPartOfUnseenLosses = 0.02;
+constexpr double kPartOfUnseenLosses = 0.01;
 // The recent number of bound requests in an interval can be too low by this much.
 constexpr double kSpreadOfBoundRequests = 0.1;
 // Idle clients can explain so many bound requests a second without having been noticed while the node was out. At least

@@ -22,6 +22,8 @@ constexpr double kVerySlowMs = 1000;
 constexpr absl::Duration kGracePeriodIfVerySlow = absl::Seconds(30);
 // The node is getting faster if the later half of its time has cost less than this part of the earlier half.
 constexpr double kFasterPart = 0.85;
+// This leaves out the start of the grace period, whose first answers are slow on any node that has just started.
+constexpr double kComparedPartOfGracePeriod = 6.0 / 7;
 // The site's time has to rise by this part of the node's excess. The rest allows for chance in the earlier time.
 constexpr double kLeastSiteRise = 0.5;
 
@@ -39,7 +41,7 @@ void ResponseTimeComparison::Add(const Interval& interval) {
   const double as_fast_ms = kAsFastAsPeers * latest.peers.PerRequest() + absl::ToDoubleMilliseconds(kLeastSlower) / 2;
   is_slow_ = was_slow_lately && very_latest.node.cost > as_fast_ms * very_latest.allowed_requests;
   slow_for_ = was_slow_lately ? slow_for_ + interval.length : absl::ZeroDuration();
-  is_getting_faster_ = is_slow_ && HasGotFasterWithin(std::min(slow_for_, GracePeriod() * 6 / 7));
+  is_getting_faster_ = is_slow_ && HasGotFasterWithin(std::min(slow_for_, kComparedPartOfGracePeriod * GracePeriod()));
 }
 
 bool ResponseTimeComparison::IsWorse() const { return is_slow_ && !is_getting_faster_ && slow_for_ >= GracePeriod(); }

@@ -52,6 +52,8 @@ ModelSite::ModelSite(ModelSetup setup)
   operation.policy = PolicyOf(operation.spec);
   view.description.add_resources()->set_name("shop");
   for (int node = 0; node < setup_.nodes; ++node) operation.instance_nodes.push_back(NodeName(node));
+  operation.nodes = operation.instance_nodes;
+  operation.planned = true;
   for (int i = 0; i < setup_.balancers; ++i) {
     v1::LoadBalancerDescription* const described = view.description.add_load_balancers();
     described->set_host(BalancerName(i));

@@ -118,7 +118,8 @@ class GoodRelease : public testing::TestWithParam<SiteKind> {};
 TEST_P(GoodRelease, IsStoppedAtMostOnceInAHundred) {
   ModelSetup setup = GetParam().setup;
   setup.seconds_before = 120;
-  const int seeds = SeedsFor(setup);
+  // More seeds leave less to chance, and rollouts with a short bake time are quick to model.
+  const int seeds = SeedsFor(setup) * (setup.nodes <= 3 && setup.bake_seconds <= 10 ? 2 : 1);
   int stopped = 0;
   std::string example;
   for (setup.seed = 1; setup.seed <= static_cast<uint64_t>(seeds); ++setup.seed) {
@@ -219,7 +220,7 @@ TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
   // Among the bots' 404, more 4xx take longer to show.
   const bool is_masked = GetParam().name == "403_among_bots";
   EXPECT_GE(at_first_node * 100, seeds * (is_masked ? 80 : 97));
-  EXPECT_LE(harmed[seeds / 2], is_masked ? 15 : 8);
+  EXPECT_LE(harmed[seeds / 2], is_masked ? 12 : 8);
   if (!is_masked) {
     // Without affinity, a node gets its full share at once, while its slow responses do not count yet.
     EXPECT_LE(harmed[seeds * 9 / 10], GetParam().name == "slow_without_affinity" ? 12 : 10);

@@ -355,6 +355,20 @@ TEST(RealTrafficWatch, OnlyTheFirstNodeIsWatchedForEnoughRequests) {
   EXPECT_EQ(site.traffic.real_traffic.at(1).verdict(), Report::VERDICT_NOT_JUDGED);
 }
 
+TEST(RealTrafficWatch, FewerRequestsAreEnoughWhereTheyComeSlowly) {
+  ModelSite site({.requests_per_second = 2, .bake_seconds = 10});
+  site.UpdateNextNode();
+  // Waiting for 65 requests would take about 95 s.
+  EXPECT_NEAR(site.Bake(), 45, 10);
+}
+
+TEST(RealTrafficWatch, ABrokenLastNodeIsFoundAlthoughItGetsFewNewSessions) {
+  const auto respond = [](const ModelRequest& request) {
+    return ModelResponse{.status = request.is_updated && request.node == 2 && request.earlier_requests > 0 ? 500 : 200};
+  };
+  EXPECT_GE(CountStoppedRollouts({.session_requests = 30, .bake_seconds = 3, .respond = respond}), kSeeds * 9 / 10);
+}
+
 TEST(RealTrafficWatch, NothingIsAwaitedWithoutRealTraffic) {
   for (const Affinity affinity : kAffinities) {
     ModelSite site({.requests_per_second = 0, .affinity = affinity, .bake_seconds = 3});
