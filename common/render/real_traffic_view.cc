@@ -25,6 +25,7 @@ v1::RealTrafficCounts CountsOfOldRelease(const Comparison& node) {
     sum.set_requests(sum.requests() + part->requests());
     sum.set_status_5xx(sum.status_5xx() + part->status_5xx());
     if (part->has_status_4xx()) sum.set_status_4xx(sum.status_4xx() + part->status_4xx());
+    sum.set_status_3xx(sum.status_3xx() + part->status_3xx());
     if (!part->has_mean_response_ms()) continue;
     timed_requests += part->requests();
     time_ms += part->requests() * part->mean_response_ms();
@@ -67,6 +68,16 @@ std::vector<std::string> NotesOnWhatWasNotJudged(const v1::OperationReport& repo
   return notes;
 }
 
+std::string NoteOn3xx(const v1::OperationReport& report) {
+  std::vector<std::string> nodes;
+  for (const Comparison& node : report.real_traffic()) {
+    if (node.after().status_3xx() == 0) continue;
+    nodes.push_back(absl::StrCat(ComparedNodeName(node), " ", node.after().status_3xx(), " new, ",
+                                 CountsOfOldRelease(node).status_3xx(), " old"));
+  }
+  return nodes.empty() ? "" : absl::StrCat("3xx among these requests: ", absl::StrJoin(nodes, "; "));
+}
+
 std::string NoteOnTotals(const v1::ClientsReport& clients) {
   if (clients.requests() == 0) return "";
   std::string note = absl::StrCat("real clients, as HAProxy counts them: ", Count(clients.requests(), "request"));
@@ -74,7 +85,8 @@ std::string NoteOnTotals(const v1::ClientsReport& clients) {
     return absl::StrCat(note, "; too few to evaluate");
   }
   if (clients.has_status_4xx()) absl::StrAppend(&note, ", ", clients.status_4xx(), " with 4xx");
-  absl::StrAppend(&note, ", ", clients.errors(), " with 5xx or no response (usual: ", clients.expected(), ")");
+  absl::StrAppend(&note, ", ", clients.errors(), " with 5xx or no complete response (", clients.expected(),
+                  " at the earlier rate)");
   if (clients.errors() > 0 && !clients.worst().empty()) absl::StrAppend(&note, "; most at ", clients.worst());
   return clients.incomplete() ? absl::StrCat(note, "; counts are incomplete") : note;
 }
@@ -128,6 +140,7 @@ Table RealTrafficTable(const v1::OperationReport& report) {
 
 std::vector<std::string> RealTrafficNotes(const v1::OperationReport& report) {
   std::vector<std::string> notes = NotesOnWhatWasNotJudged(report);
+  if (!RealTrafficTable(report).empty()) notes.insert(notes.begin(), NoteOn3xx(report));
   notes.push_back(NoteOnTotals(report.clients()));
   notes.push_back(NoteOnCutConnections(report));
   std::erase(notes, "");

@@ -305,7 +305,10 @@ void StepRunner::BuildReportAndFinishNode(const NodeRun& run) {
   const Operation& operation = context_->op;
   v1::NodeReport report = BuildNodeReport(operation, run, context_->view, context_->input.traffic);
   if (operation.stop.has_value()) {
-    report.set_problem(operation.stop->reason());
+    const auto& worse = operation.stop->worse_nodes();
+    const bool is_bystander = !worse.empty() && run.Entered(v1::NODE_STEP_ACT) == absl::InfinitePast();
+    report.set_problem(is_bystander ? absl::StrCat("not changed, because the operation failed on ", worse[0])
+                                    : operation.stop->reason());
   } else {
     report.set_step(v1::NODE_STEP_DONE);
   }

@@ -454,6 +454,9 @@ std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const O
       return AwaitedRealTraffic{node, "its responses, to see whether a difference from the other nodes is chance"};
     }
     if (!is_latest) continue;
+    if (bakes && comparison.HasAnsweredNoLongRequest() && !HasReleaseAnsweredLongRequests()) {
+      return AwaitedRealTraffic{node, "its long requests, none of which it has answered yet"};
+    }
     if (comparison.IsSlow()) {
       return AwaitedRealTraffic{
           .node = node, .what = "its response time, as it may still be warming up", .longest = kLongestWarmUp};
@@ -524,6 +527,10 @@ double ApplicationTrafficWatch::RequestsOfRelease() const {
   double requests = 0;
   for (const NodeComparison& comparison : comparisons_) requests += comparison.ProvenRequests();
   return requests;
+}
+
+bool ApplicationTrafficWatch::HasReleaseAnsweredLongRequests() const {
+  return absl::c_any_of(comparisons_, [](const NodeComparison& node) { return node.after().slow_answers > 0; });
 }
 
 // Returns true once the release has had enough requests, and for longer than the effects of a restart last.

@@ -91,6 +91,7 @@ class ApplicationTrafficWatch {
   double RealRequestsPerSecond() const;
   bool HasEnoughRealTraffic() const;
   double RequestsOfRelease() const;
+  bool HasReleaseAnsweredLongRequests() const;
   bool HasReleaseHadEnoughRequests() const;
 
   std::string resource_;

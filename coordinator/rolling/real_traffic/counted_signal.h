@@ -35,7 +35,7 @@ struct CountedSignal {
 // Each signal's position is its kind.
 inline constexpr std::array<CountedSignal, 6> kCountedSignals = {{
     {CountedSignal::kServerErrors, &RequestCounts::requests, &RequestCounts::status_5xx, false, "", "5xx",
-     "real requests with 5xx or not at all", "--budget-client-errors N allows N more errors"},
+     "real requests with 5xx or incompletely", "--budget-client-errors N allows N more errors"},
     {CountedSignal::kTestFailures, &RequestCounts::test_requests, &RequestCounts::test_failures, false, "",
      "failed test requests", "test requests wrongly or not within traffic.timeout",
      "--budget-failed N allows N failed test requests"},
@@ -43,7 +43,7 @@ inline constexpr std::array<CountedSignal, 6> kCountedSignals = {{
      "real requests with 4xx",
      "if that is intended, use --budget-client-errors, or 'report_only: [4xx]' in the description"},
     {CountedSignal::kRedirects, &RequestCounts::requests, &RequestCounts::status_3xx, true, "3xx", "3xx",
-     "real requests with 3xx, such as a redirect to a login page",
+     "real requests with 3xx (a redirect, or 304 Not Modified)",
      "if that is intended, use --budget-client-errors, or 'report_only: [3xx]' in the description"},
     {CountedSignal::kSlowAnswers, &RequestCounts::requests, &RequestCounts::slow_answers, true, "",
      "responses that take seconds", "real requests only after seconds", "--budget-slower 0 turns this check off"},

@@ -20,6 +20,10 @@ class MeanResponseTime {
 
  private:
   RequestCounts sum_;
+  // These two show how much depends on which intervals were left out. The second adds up the squared times of the
+  // intervals with a response that took seconds.
+  double requests_left_out_ = 0;
+  double squared_slow_times_ = 0;
   // HAProxy's rounding cancels out between consecutive intervals, but enters once for each node in each series of them.
   int roundings_ = 0;
   int nodes_in_last_interval_ = 0;

@@ -35,6 +35,8 @@ constexpr absl::Duration kUnhealthyAlone = absl::Seconds(5);
 // A returned node's share of the requests is not known before this time.
 constexpr absl::Duration kTimeToGetClients = absl::Seconds(20);
 constexpr double kWeightOfEarlierIntervals = 0.9;
+// If this part of a site's responses is usually of one kind, such as 304, it is compared with the remaining responses.
+constexpr double kCommonPart = 0.2;
 // The past stands in for this many peers like the node.
 constexpr double kPeersOfThePast = 2;
 
@@ -71,7 +73,8 @@ RequestCounts PeersLikePast(const RequestCounts& past, const NodeTraffic& node) 
 }
 
 void AddToRecent(const RequestCounts& counts, RequestCounts* recent) {
-  for (const auto count : {&RequestCounts::requests, &RequestCounts::bound_requests, &RequestCounts::test_requests}) {
+  for (const auto count : {&RequestCounts::requests, &RequestCounts::bound_requests, &RequestCounts::test_requests,
+                           &RequestCounts::status_3xx, &RequestCounts::status_4xx}) {
     recent->*count = kWeightOfEarlierIntervals * recent->*count + counts.*count;
   }
 }
@@ -125,10 +128,9 @@ void NodeComparison::Add(const ComparedInterval& interval) {
   AddToRecent(peers, &recent_peers_);
   recent_own_at_most_ = kWeightOfEarlierIntervals * recent_own_at_most_ + interval.node.requests_at_most;
   recent_intervals_ = kWeightOfEarlierIntervals * recent_intervals_ + 1;
-  const double real_share = RealShare(interval, peers);
-  AddCountedSignals(interval, peers, real_share);
+  AddCountedSignals(interval, peers);
   // A node that serves alone has more load than in the past, which would explain longer response times.
-  if (interval.peer_count > 0) AddResponseTimes(interval, real_share);
+  if (interval.peer_count > 0) AddResponseTimes(interval, RealShare(interval, peers));
 
   for (const CountedSignal& signal : kCountedSignals) JudgeCountedSignal(signal, interval);
   JudgeTimes();
@@ -136,9 +138,12 @@ void NodeComparison::Add(const ComparedInterval& interval) {
 
 // Bots and the first pages of new sessions cause many errors. A returned node gets its full share of these at once,
 // while its share of all requests is still small.
-double NodeComparison::RealShare(const ComparedInterval& interval, const RequestCounts& peers) {
-  const double all = recent_own_.requests + recent_peers_.requests;
-  double share = all > 0 ? recent_own_at_most_ / all : 1;
+double NodeComparison::RealShare(const ComparedInterval& interval, const RequestCounts& peers,
+                                 double RequestCounts::*left_out) const {
+  const double own_left_out = left_out != nullptr ? recent_own_.*left_out : 0;
+  const double all_left_out = left_out != nullptr ? own_left_out + recent_peers_.*left_out : 0;
+  const double all = recent_own_.requests + recent_peers_.requests - all_left_out;
+  double share = all > 0 ? (recent_own_at_most_ - own_left_out) / all : 1;
   const double own_balanced = recent_own_.requests - recent_own_.bound_requests;
   const double all_balanced = own_balanced + recent_peers_.requests - recent_peers_.bound_requests;
   if (all_balanced >= 1 && peers.requests > 0) {
@@ -149,21 +154,26 @@ double NodeComparison::RealShare(const ComparedInterval& interval, const Request
   return std::clamp(share, interval.least_share, 1.0);
 }
 
-double NodeComparison::TestShare(const ComparedInterval& interval, const RequestCounts& peers) {
+double NodeComparison::ShareFor(const CountedSignal& signal, const ComparedInterval& interval,
+                                const RequestCounts& peers) const {
+  if (signal.kind != CountedSignal::kTestFailures) {
+    // A client that repeats its request, as in a redirect loop, raises the node's share of the requests along with its
+    // cost. That hides the fault wherever the peers have a large cost too.
+    const bool is_common = signal.ShowsLostSessions() && before_.usual[signal.kind].PerRequest() >= kCommonPart;
+    return RealShare(interval, peers, is_common ? signal.cost : nullptr);
+  }
   // The probe's users change nodes all at once, which the recent share follows only with a delay.
   return std::max(ShareOf(recent_own_.test_requests, recent_peers_.test_requests),
                   ShareOf(interval.node.counts.test_requests, peers.test_requests));
 }
 
-void NodeComparison::AddCountedSignals(const ComparedInterval& interval, const RequestCounts& peers,
-                                       double real_share) {
+void NodeComparison::AddCountedSignals(const ComparedInterval& interval, const RequestCounts& peers) {
   for (const CountedSignal& signal : kCountedSignals) {
-    SequentialComparison::Interval costs = {
-        .node = signal.Of(interval.node.counts),
-        .peers = signal.Of(peers),
-        .site = signal.Of(interval.site),
-        .share = signal.kind == CountedSignal::kTestFailures ? TestShare(interval, peers) : real_share,
-        .is_ordinary = interval.is_ordinary};
+    SequentialComparison::Interval costs = {.node = signal.Of(interval.node.counts),
+                                            .peers = signal.Of(peers),
+                                            .site = signal.Of(interval.site),
+                                            .share = ShareFor(signal, interval, peers),
+                                            .is_ordinary = interval.is_ordinary};
     if (signal.ShowsLostSessions()) ExcuseLostSessions(signal, interval, &costs);
     // The requests still count, so that an earlier doubt can end.
     const bool may_be_of_moved_clients =
@@ -296,6 +306,11 @@ bool NodeComparison::IsSuspect() const {
          });
 }
 
+bool NodeComparison::HasAnsweredNoLongRequest() const {
+  const bool do_others_answer = before_.site.slow_answers + old_nodes_.slow_answers > 0;
+  return do_others_answer && after_.slow_answers <= 0 && open_requests_.Unexplained() >= 1;
+}
+
 bool NodeComparison::IsSlow() const {
   return test_times_.has_value() && (test_times_->IsSlow() || real_times_->IsSlow());
 }
@@ -391,7 +406,7 @@ std::string NodeComparison::WhyNotJudged() const {
         doubt,
         " than other nodes, but the difference is either within the budget or too small to attribute to the release");
   }
-  if (open_requests_.Hanging() >= 1) return "some requests have not been answered yet";
+  if (open_requests_.Hanging() >= 1 || HasAnsweredNoLongRequest()) return "some requests have not been answered yet";
   if (IsSlow()) return "slower than other nodes, but it may still be warming up";
   for (const CountedSignal::Kind kind :
        {CountedSignal::kServerErrors, CountedSignal::kClientErrors, CountedSignal::kRedirects}) {

@@ -94,6 +94,8 @@ class NodeComparison {
   // Returns true if there is considerable evidence against the node.
   bool IsDoubtful() const { return !DescribeDoubt().empty(); }
   bool FailsHealthCheck() const { return unhealthy_since_ != absl::InfiniteFuture(); }
+  // Returns true if requests such as long polls are open on the node, and it has yet to show that it answers them.
+  bool HasAnsweredNoLongRequest() const;
   // Returns true if the node's latest answers are slower than the budget allows.
   bool IsSlow() const;
   // Returns true if the other nodes have given timed test answers, and this node has not given enough.
@@ -103,9 +105,11 @@ class NodeComparison {
   v1::RealTrafficReport Report() const;
 
  private:
-  double RealShare(const ComparedInterval& interval, const RequestCounts& peers);
-  double TestShare(const ComparedInterval& interval, const RequestCounts& peers);
-  void AddCountedSignals(const ComparedInterval& interval, const RequestCounts& peers, double real_share);
+  // Returns the node's share of the real requests, without those that `left_out` counts.
+  double RealShare(const ComparedInterval& interval, const RequestCounts& peers,
+                   double RequestCounts::*left_out = nullptr) const;
+  double ShareFor(const CountedSignal& signal, const ComparedInterval& interval, const RequestCounts& peers) const;
+  void AddCountedSignals(const ComparedInterval& interval, const RequestCounts& peers);
   void ExcuseLostSessions(const CountedSignal& signal, const ComparedInterval& interval,
                           SequentialComparison::Interval* costs);
   void AddResponseTimes(const ComparedInterval& interval, double real_share);

@@ -42,10 +42,14 @@ double OpenRequestComparison::Waiting() const {
   return least;
 }
 
-double OpenRequestComparison::Hanging() const {
+double OpenRequestComparison::Unexplained() const {
   double explained = 0;
   for (const Sample& sample : samples_) explained = std::max(explained, sample.explained);
-  return std::max(0.0, Waiting() - explained - kOpenRequestTolerance * peers_level_ - 2 * std::sqrt(peers_level_));
+  return std::max(0.0, Waiting() - explained);
+}
+
+double OpenRequestComparison::Hanging() const {
+  return std::max(0.0, Unexplained() - kOpenRequestTolerance * peers_level_ - 2 * std::sqrt(peers_level_));
 }
 
 double OpenRequestComparison::PeersOpen() const {

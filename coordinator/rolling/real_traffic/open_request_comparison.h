@@ -20,7 +20,9 @@ class OpenRequestComparison {
   bool IsSuspect() const;
   // Returns how many of the node's requests have had no response for several intervals.
   double Waiting() const;
-  // Returns how many of these neither the peers' level nor the node's response times explain.
+  // Returns how many of these the node's response times do not explain.
+  double Unexplained() const;
+  // Returns how many of those the peers' level does not explain either.
   double Hanging() const;
   double PeersOpen() const;
 

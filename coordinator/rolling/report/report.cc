@@ -109,7 +109,12 @@ v1::NodeReport BuildNodeReport(const Operation& operation, const NodeRun& run, c
   const absl::Time acted = ActedAt(operation, run);
   SetSpan(acted, run.Reached(v1::NODE_STEP_NOTICED), &R::mutable_noticed, &report);
   SetSpan(acted, run.Reached(v1::NODE_STEP_NEW_DC), &R::mutable_new_dc, &report);
-  const absl::Time back = run.Entered(v1::NODE_STEP_RESTORE);
+  // A node that was only drained has never stopped, so it has no times for its return.
+  const bool has_left = run.Entered(v1::NODE_STEP_ACT) != absl::InfinitePast();
+  const absl::Time back = has_left ? run.Entered(v1::NODE_STEP_RESTORE) : absl::InfinitePast();
+  if (!has_left && operation.is_stopped() && run.Entered(v1::NODE_STEP_RESTORE) != absl::InfinitePast()) {
+    report.set_step(v1::NODE_STEP_RESTORE);
+  }
   SetSpan(back, run.Reached(v1::NODE_STEP_CLUSTER_START), &R::mutable_return_cluster, &report);
   SetSpan(back, run.Reached(v1::NODE_STEP_UNIT_ACTIVE), &R::mutable_return_unit, &report);
   SetSpan(back, run.Reached(v1::NODE_STEP_PORT_BOUND), &R::mutable_return_port, &report);

@@ -21,9 +21,9 @@ TEST(RealTrafficView, ShowsTheNewReleaseBesideTheOldOne) {
       node: "node-01"
       verdict: VERDICT_WORSE
       reason: "is the operation's result"
-      before { requests: 20 status_4xx: 1 }
-      after { requests: 80 status_4xx: 9 mean_response_ms: 12 }
-      old_nodes { requests: 160 status_4xx: 0 status_5xx: 2 mean_response_ms: 11 }
+      before { requests: 20 status_3xx: 2 status_4xx: 1 }
+      after { requests: 80 status_3xx: 30 status_4xx: 9 mean_response_ms: 12 }
+      old_nodes { requests: 160 status_3xx: 5 status_4xx: 0 status_5xx: 2 mean_response_ms: 11 }
     }
     real_traffic {
       node: "node-02"
@@ -38,9 +38,10 @@ TEST(RealTrafficView, ShowsTheNewReleaseBesideTheOldOne) {
             "node-01                  80    9    0  12ms            180    1    2  11ms  WORSE\n"
             "node-02                   4    -    -     -              0    -    -     -  not evaluated\n");
   EXPECT_THAT(RealTrafficNotes(report),
-              testing::ElementsAre("real traffic of node-02 not evaluated: too few real requests",
+              testing::ElementsAre("3xx among these requests: node-01 30 new, 7 old",
+                                   "real traffic of node-02 not evaluated: too few real requests",
                                    "real clients, as HAProxy counts them: 900 requests, 10 with 4xx, 2 with 5xx or no "
-                                   "response (usual: 0); most at web/node-03"));
+                                   "complete response (0 at the earlier rate); most at web/node-03"));
 }
 
 TEST(RealTrafficView, FewRequestsAreNotCalledFreeOfErrors) {

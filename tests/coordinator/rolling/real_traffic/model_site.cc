@@ -24,10 +24,12 @@ uint64_t DivideRoundingUp(uint64_t a, uint64_t b) { return (a + b - 1) / b; }
 void CountResponse(const ModelResponse& response, v1::LbServerFact* server, uint64_t* time_sum) {
   v1::ClientCount* const count = server->mutable_clients();
   server->set_current_sessions(server->current_sessions() - 1);
+  count->set_errors(count->errors() + (response.status / 100 == 5));
+  // HAProxy answers with a 504 itself, and counts neither a response nor its time for the server.
+  if (response.status == 504) return;
   count->set_responses(count->responses() + 1);
   count->set_status_3xx(count->status_3xx() + (response.status / 100 == 3));
   count->set_status_4xx(count->status_4xx() + (response.status / 100 == 4));
-  count->set_errors(count->errors() + (response.status / 100 == 5));
   if (count->responses() > kHaproxyWindow) *time_sum -= DivideRoundingUp(*time_sum, kHaproxyWindow);
   *time_sum += static_cast<uint64_t>(response.ms);
   count->set_response_ms(DivideRoundingUp(*time_sum, std::min(count->responses(), kHaproxyWindow)));
@@ -179,8 +181,9 @@ void ModelSite::Send(Client* client, bool is_probe) {
   failed += request.is_updated && !client->is_bot && (response.status >= 300 || response.hangs || is_slow);
   const int balancer = is_probe ? 0 : static_cast<int>(generator_() % setup_.balancers);
   v1::LbServerFact* const server = view.load_balancers[BalancerName(balancer)].report.mutable_lb_servers(client->node);
-  server->set_current_sessions(server->current_sessions() + 1);
-  server->mutable_clients()->set_requests(server->clients().requests() + 1);
+  server->set_current_sessions(server->current_sessions() + 1 + response.repeats);
+  server->mutable_clients()->set_requests(server->clients().requests() + 1 + response.repeats);
+  for (int i = 0; i < response.repeats; ++i) CountResponse(response, server, &time_sums_[balancer][client->node]);
   server->mutable_clients()->set_balanced(server->clients().balanced() + is_balanced);
   if (response.hangs) return;
   if (!is_slow) return CountResponse(response, server, &time_sums_[balancer][client->node]);

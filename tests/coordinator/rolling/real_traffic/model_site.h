@@ -40,6 +40,8 @@ struct ModelResponse {
   double ms = 10;
   // The request stays open, and never gets a response.
   bool hangs = false;
+  // The client gets the same response so many more times, as in a redirect loop.
+  int repeats = 0;
 };
 
 struct ModelSetup {

@@ -59,6 +59,13 @@ ModelResponse WarmsUp(const ModelRequest& request) {
 
 ModelResponse HasSlowReports(const ModelRequest& request) { return {.ms = request.chance < 0.02 ? 4000.0 : 30.0}; }
 
+// A browser revalidates what it has fetched before.
+ModelResponse HasCachedPages(const ModelRequest& request) {
+  return {.status = request.earlier_requests > 0 && request.chance < 0.6 ? 304 : 200};
+}
+
+ModelResponse HasLongPolls(const ModelRequest& request) { return {.ms = request.chance < 0.08 ? 12'000.0 : 10.0}; }
+
 // One client asks for one long report after the other, and moves to the first node when that returns.
 auto HasClientWithReports() {
   return [has_moved = false, requests = 0](const ModelRequest& request) mutable {
@@ -79,6 +86,10 @@ std::vector<SiteKind> GoodSites() {
       {"logins", {.requests_per_second = 30, .session_requests = 100, .clients = 200, .respond = HasLogin}},
       {"warm_up", {.session_requests = 10, .respond = WarmsUp}},
       {"client_with_reports", {.requests_per_second = 30, .seconds_before = 120, .respond = HasClientWithReports()}},
+      {"cached_pages", {.requests_per_second = 18, .session_requests = 10, .respond = HasCachedPages}},
+      {"cached_pages_in_long_sessions",
+       {.requests_per_second = 100, .session_requests = 200, .clients = 100, .respond = HasCachedPages}},
+      {"long_polls", {.requests_per_second = 18, .session_requests = 10, .respond = HasLongPolls}},
       {"slow_reports", {.requests_per_second = 30, .session_requests = 10, .respond = HasSlowReports}},
   };
   for (const int nodes : {3, 8, 16, 32}) {

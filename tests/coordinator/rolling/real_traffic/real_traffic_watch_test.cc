@@ -265,6 +265,60 @@ TEST(RealTrafficWatch, RedirectsCanBeReportedOnly) {
   EXPECT_GT(exempt.traffic.real_traffic.at(0).after().status_3xx(), 20);
 }
 
+TEST(RealTrafficWatch, ARedirectLoopIsFoundAmong304) {
+  const auto respond = [](const ModelRequest& request) {
+    if (request.is_updated && request.chance > 0.9) return ModelResponse{.status = 302, .repeats = 19};
+    return ModelResponse{.status = request.earlier_requests > 0 && request.chance < 0.55 ? 304 : 200};
+  };
+  EXPECT_GE(CountStoppedRollouts({.requests_per_second = 18,
+                                  .session_requests = 10,
+                                  .bake_seconds = 10,
+                                  .seconds_before = 120,
+                                  .respond = respond}),
+            kSeeds * 9 / 10);
+}
+
+TEST(RealTrafficWatch, TheFirstNodeHasToAnswerALongPoll) {
+  for (const bool is_broken : {false, true}) {
+    for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+      const auto respond = [is_broken](const ModelRequest& request) {
+        if (request.chance > 0.08) return ModelResponse();
+        return is_broken && request.is_updated ? ModelResponse{.status = 504, .ms = 40'000}
+                                               : ModelResponse{.ms = 20'000};
+      };
+      ModelSite site({.seed = seed,
+                      .requests_per_second = 18,
+                      .session_requests = 10,
+                      .bake_seconds = 10,
+                      .seconds_before = 60,
+                      .respond = respond});
+      site.UpdateNextNode();
+      const int seconds = site.Bake();
+      EXPECT_EQ(site.Problem().empty(), !is_broken) << "seed " << seed;
+      EXPECT_LE(seconds, is_broken ? 80 : 45) << "seed " << seed;
+    }
+  }
+}
+
+TEST(RealTrafficWatch, AMeanAmongLongPollsIsRightOrMissing) {
+  for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    ModelSite site({.seed = seed,
+                    .requests_per_second = 18,
+                    .bake_seconds = 10,
+                    .seconds_before = 60,
+                    .respond = [](const ModelRequest& request) {
+                      return ModelResponse{.ms = request.chance < 0.05 ? 12'000.0 : 10.0};
+                    }});
+    site.RollOut();
+    for (const Report& report : site.traffic.real_traffic) {
+      for (const v1::RealTrafficCounts& counts : {report.before(), report.after(), report.old_nodes()}) {
+        if (!counts.has_mean_response_ms()) continue;
+        EXPECT_NEAR(counts.mean_response_ms(), 610, 203) << "seed " << seed;
+      }
+    }
+  }
+}
+
 TEST(RealTrafficWatch, AMeanIsRightOrMissing) {
   int means = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
