@@ -211,7 +211,10 @@ int main(int argc, char** argv) {
   CLI::App* const run = app.add_subcommand("run", "Report to the coordinator and carry out its actions");
   CLI::App* const undo =
       app.add_subcommand("undo", "Undo one lease, or all changes by jettyfleet on this host; needs no coordinator");
-  undo->add_option("lease", lease, "Lease id");
+  CLI::Option* const lease_id = undo->add_option("lease", lease, "Lease id");
+  bool forget = false;
+  undo->add_flag("--forget", forget, "End the lease of a server that no longer exists, without setting it to ready")
+      ->needs(lease_id);
   undo->add_flag("--all", all, "Undo all changes by jettyfleet on this host and in its cluster");
   // Of our own units only.
   const CLI::App* const is_set_up =
@@ -263,6 +266,7 @@ int main(int argc, char** argv) {
   if (leave->parsed()) return Leave(shot, release_rules);
   if (restart->parsed()) return RestartWhenIdle(shot);
   if (sweep->parsed()) return shot.Sweep();
+  if (undo->parsed() && forget && !all) return shot.Forget(lease);
   if (undo->parsed() && all == lease.empty()) return all ? shot.UndoAll() : shot.UndoOne(lease);
   std::cerr << "jettyfleet-agent undo: give one lease id, or --all\n";
   return 2;

@@ -521,6 +521,9 @@ class CommandLine {
           AddLocal(render, "apache", "Print the Apache balancers for a description", RunRenderApache)}) {
       kind->add_option("-f,--file", given_.file, "The description file (YAML); - is standard input")->required();
       kind->add_option("--host", given_.host, "The load balancer's host; optional if all have the same configuration");
+      kind->add_option("--out", given_.out,
+                       "Write complete files below this directory: that of nginx.conf, Apache's ServerRoot, or / for "
+                       "HAProxy");
     }
 
     CLI::App* const apply =

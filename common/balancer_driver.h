@@ -4,12 +4,28 @@
 #ifndef JETTYFLEET_COMMON_BALANCER_DRIVER_H_
 #define JETTYFLEET_COMMON_BALANCER_DRIVER_H_
 
+#include <cstddef>
 #include <string>
 
+#include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 
 namespace jettyfleet {
+
+inline constexpr char kDriverNameForm[] = "1 to 255 letters, digits, '_', '-', '.', ':', '/', '~' or '%'";
+
+// Returns true for a name that a site's own driver may give to a backend or a server, such as F5's /Common/pool.
+inline bool IsDriverName(absl::string_view name) {
+  constexpr std::size_t kLongestName = 255;
+  return !name.empty() && name.size() <= kLongestName &&
+         absl::c_all_of(name, [](char c) { return absl::ascii_isalnum(c) || absl::StrContains("_-.:/~%", c); });
+}
+
+// These drivers come with the agent. They use the name of a backend in the names of files.
+inline bool IsShippedDriver(absl::string_view driver) { return driver == "nginx" || driver == "apache"; }
 
 inline std::string DriverBackend(absl::string_view backend, absl::string_view driver) {
   return absl::StrCat(backend, "@", driver);

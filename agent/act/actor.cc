@@ -4,8 +4,10 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "agent/act/balancer/lb_server.h"
 #include "agent/act/cib/cluster_acts.h"
@@ -16,6 +18,7 @@
 #include "agent/act/outcome.h"
 #include "agent/act/own_programs.h"
 #include "agent/act/sweep.h"
+#include "common/balancer_driver.h"
 #include "common/drill/actions.h"
 #include "common/log.h"
 #include "common/obedience.h"
@@ -61,6 +64,8 @@ struct Actor::Job {
 
   std::optional<v1::Action> action;  // none: a sweep, or what follows a reload of HAProxy
   bool follows_reload = false;
+  // This names the job's queue.
+  std::string driver;
   std::vector<std::function<void(v1::ActionResult)>> done;
   std::vector<std::unique_ptr<Job>> along;  // carried out with this one; each has its own action, result and `done`
   const absl::Time began_at;
@@ -166,8 +171,9 @@ void Actor::Execute(const v1::Action& action, std::function<void(v1::ActionResul
     same->done.push_back(std::move(done));
     return;
   }
-  if (!answer.has_value() && waiting_.size() >= kMostWaiting) {
-    answer = Refused(absl::StrCat("this agent has ", waiting_.size(), " actions waiting already; try again"));
+  const std::string driver = DriverOf(action.set_lb_server().backend());
+  if (!answer.has_value() && CountWaiting(driver) >= kMostWaiting) {
+    answer = Refused(absl::StrCat("this agent has ", CountWaiting(driver), " actions waiting already; try again"));
   }
   if (answer.has_value()) {
     answer->set_action_id(action.id());
@@ -175,7 +181,7 @@ void Actor::Execute(const v1::Action& action, std::function<void(v1::ActionResul
     if (!answer->has_ended_at()) *answer->mutable_ended_at() = ToProto(clock_.WallNow());
     return done(*std::move(answer));
   }
-  std::unique_ptr<Job> job = NewJob(TimeoutOf(action));
+  std::unique_ptr<Job> job = NewJob(TimeoutOf(action), driver);
   job->action = action;
   job->done.push_back(std::move(done));
   Enqueue(std::move(job));
@@ -190,40 +196,61 @@ std::vector<v1::LeaseFact> Actor::Leases() const {
 std::string Actor::inspector() const { return InspectorOf(options_).program; }
 
 bool Actor::Idle() const {
-  return current_ == nullptr && waiting_.empty() && looks_.empty() && leases_.leases().empty();
+  const bool has_jobs = absl::c_any_of(queues_, [](const auto& queue) { return queue.second.current != nullptr; });
+  return !has_jobs && looks_.empty() && leases_.leases().empty();
 }
 
-void Actor::SweepNow() { Enqueue(NewJob(kSweepTimeout)); }
+void Actor::SweepNow() {
+  std::set<std::string> drivers;
+  for (const auto& [id, record] : leases_.leases()) drivers.insert(DriverOf(record.backend()));
+  drivers.erase("");
+  Enqueue(NewJob(kSweepTimeout));
+  for (const std::string& driver : drivers) {
+    const bool has_sweep = absl::c_any_of(queues_[driver].waiting, [](const auto& job) { return job->is_sweep(); });
+    if (!has_sweep) Enqueue(NewJob(kSweepTimeout, driver));
+  }
+}
 
 Actor::Job* Actor::FindJob(const std::string& action_id) {
   const auto is = [&action_id](const std::unique_ptr<Job>& job) {
     return job != nullptr && job->action.has_value() && job->action->id() == action_id;
   };
-  if (is(current_)) return current_.get();
-  if (current_ != nullptr) {
-    const auto along = std::find_if(current_->along.begin(), current_->along.end(), is);
-    if (along != current_->along.end()) return along->get();
+  for (const auto& [driver, queue] : queues_) {
+    if (is(queue.current)) return queue.current.get();
+    if (queue.current != nullptr) {
+      const auto along = absl::c_find_if(queue.current->along, is);
+      if (along != queue.current->along.end()) return along->get();
+    }
+    const auto found = absl::c_find_if(queue.waiting, is);
+    if (found != queue.waiting.end()) return found->get();
   }
-  const auto found = std::find_if(waiting_.begin(), waiting_.end(), is);
-  return found == waiting_.end() ? nullptr : found->get();
+  return nullptr;
 }
 
-std::unique_ptr<Actor::Job> Actor::NewJob(absl::Duration timeout) {
-  return std::make_unique<Job>(processes_, haproxy_.has_value() ? &*haproxy_ : nullptr, clock_, options_.state_dir,
-                               timeout);
+std::unique_ptr<Actor::Job> Actor::NewJob(absl::Duration timeout, const std::string& driver) {
+  auto job = std::make_unique<Job>(processes_, haproxy_.has_value() ? &*haproxy_ : nullptr, clock_, options_.state_dir,
+                                   timeout);
+  job->driver = driver;
+  return job;
+}
+
+std::size_t Actor::CountWaiting(const std::string& driver) const {
+  const auto queue = queues_.find(driver);
+  return queue == queues_.end() ? 0 : queue->second.waiting.size();
 }
 
 void Actor::Enqueue(std::unique_ptr<Job> job) {
-  waiting_.push_back(std::move(job));
-  StartNext();
+  Queue& queue = queues_[job->driver];
+  queue.waiting.push_back(std::move(job));
+  StartNext(queue);
 }
 
-void Actor::StartNext() {
-  if (current_ != nullptr || waiting_.empty()) return;
-  current_ = std::move(waiting_.front());
-  waiting_.pop_front();
-  running_ = RunJob(*current_);
-  running_.Start();
+void Actor::StartNext(Queue& queue) {
+  if (queue.current != nullptr || queue.waiting.empty()) return;
+  queue.current = std::move(queue.waiting.front());
+  queue.waiting.pop_front();
+  queue.running = RunJob(*queue.current);
+  queue.running.Start();
 }
 
 Task<bool> Actor::RunJob(Job& job) {
@@ -237,7 +264,8 @@ Task<bool> Actor::RunJob(Job& job) {
     job.result = co_await Carry(job);
   }
   // Not here: this coroutine cannot destroy itself.
-  ended_timer_ = loop_.After(absl::ZeroDuration(), [this] { OnJobEnded(); });
+  Queue* const queue = &queues_.at(job.driver);
+  queue->ended_timer = loop_.After(absl::ZeroDuration(), [this, queue] { OnJobEnded(*queue); });
   co_return true;
 }
 
@@ -260,9 +288,10 @@ void Actor::TakeAlong(Job& job) {
     return next.action.has_value() && next.action->kind_case() == job.action->kind_case() &&
            next.action->operation_id() == job.action->operation_id() && !RefuseLate(next).has_value();
   };
-  while (!waiting_.empty() && is_like_it(*waiting_.front())) {
-    job.along.push_back(std::move(waiting_.front()));
-    waiting_.pop_front();
+  auto& waiting = queues_.at(job.driver).waiting;
+  while (!waiting.empty() && is_like_it(*waiting.front())) {
+    job.along.push_back(std::move(waiting.front()));
+    waiting.pop_front();
   }
 }
 
@@ -364,9 +393,14 @@ UndoCommandOf Actor::UndoCommands() const {
 }
 
 Task<v1::ActionResult> Actor::SweepOnce(Job& job) {
-  markers_.Begin();
-  ends_in_silence_ = options_.is_left_alone && options_.is_left_alone();
-  const SweepReport host = co_await SweepHost(job.tools, leases_, options_.paths, kHostGrace, ends_in_silence_);
+  const bool is_left_alone = options_.is_left_alone && options_.is_left_alone();
+  const std::optional<std::string> driver = job.driver;
+  if (job.driver.empty()) {
+    markers_.Begin();
+    ends_in_silence_ = is_left_alone;
+  }
+  const SweepReport host = co_await SweepHost(job.tools, leases_, options_.paths, kHostGrace, is_left_alone, driver);
+  if (!job.driver.empty()) co_return Tell(host).ok() ? Done() : Failed(host.status);
   const SweepReport cib = co_await SweepCib(job.cib, leases_, kCibGrace, began_at_, ends_in_silence_, options_.node);
   ends_in_silence_ = false;
   const absl::Status host_status = Tell(host);
@@ -376,15 +410,16 @@ Task<v1::ActionResult> Actor::SweepOnce(Job& job) {
 }
 
 void Actor::OnReload() {
-  if (!waiting_.empty() && waiting_.front()->follows_reload) return;
-  waiting_.push_front(NewJob(kSweepTimeout));
-  waiting_.front()->follows_reload = true;
-  StartNext();
+  Queue& queue = queues_[""];
+  if (!queue.waiting.empty() && queue.waiting.front()->follows_reload) return;
+  queue.waiting.push_front(NewJob(kSweepTimeout));
+  queue.waiting.front()->follows_reload = true;
+  StartNext(queue);
 }
 
-void Actor::OnJobEnded() {
-  running_ = Task<bool>();
-  const std::unique_ptr<Job> job = std::move(current_);
+void Actor::OnJobEnded(Queue& queue) {
+  queue.running = Task<bool>();
+  const std::unique_ptr<Job> job = std::move(queue.current);
   std::vector<Job*> ended = {job.get()};
   for (const std::unique_ptr<Job>& next : job->along) ended.push_back(next.get());
   for (Job* const each : ended) {
@@ -395,26 +430,31 @@ void Actor::OnJobEnded() {
     Remember(each->result);
     // It ran out of time before it could see that nothing is in force: a look with time of its own settles that.
     const bool done = each->result.outcome() == v1::ActionResult::OUTCOME_DONE;
-    if (!done && leases_.Find(CibLeaseOf(*each->action)) != nullptr) waiting_.push_back(NewJob(kSweepTimeout));
+    if (!done && leases_.Find(CibLeaseOf(*each->action)) != nullptr) queue.waiting.push_back(NewJob(kSweepTimeout));
   }
   NoticeLeases();
-  if (job->is_sweep()) {
-    sweep_failed_ = job->result.outcome() != v1::ActionResult::OUTCOME_DONE;
-    // Worth no line where nothing is recorded: the cluster may just not run here.
-    if (sweep_failed_ && !leases_.leases().empty()) {
-      LogWarning(absl::StrCat("not yet cleaned up: ", job->result.message()));
-    }
-    ArmSweep(sweep_failed_ ? kSweepRetry : kSweepInterval);
-  } else if (std::none_of(waiting_.begin(), waiting_.end(), [](const auto& next) { return next->is_sweep(); })) {
-    // An action may bring the next sweep forward by a lease of its own, never put it off: after a restart the first one
-    // clears away what the agent's death has left, however much the coordinator asks for.
-    ArmSweep(std::max(sweep_due_ - clock_.MonotonicNow(), absl::ZeroDuration()));
-  }
-  StartNext();
+  ArmSweepAfter(*job);
+  StartNext(queue);
   // Last: these may call back.
   for (const Job* const each : ended) {
     for (const auto& done : each->done) done(each->result);
   }
+}
+
+void Actor::ArmSweepAfter(const Job& job) {
+  const bool has_sweep_failed = job.is_sweep() && job.result.outcome() != v1::ActionResult::OUTCOME_DONE;
+  // Worth no line where nothing is recorded: the cluster may just not run here.
+  if (has_sweep_failed && !leases_.leases().empty()) {
+    LogWarning(absl::StrCat("not yet cleaned up: ", job.result.message()));
+  }
+  if (job.is_sweep() && job.driver.empty()) return ArmSweep(has_sweep_failed ? kSweepRetry : kSweepInterval);
+  const Queue& main = queues_[""];
+  const auto is_sweep = [](const std::unique_ptr<Job>& next) { return next != nullptr && next->is_sweep(); };
+  if (is_sweep(main.current) || absl::c_any_of(main.waiting, is_sweep)) return;
+  // An action may bring the next sweep forward by a lease of its own, never put it off: after a restart the first one
+  // clears away what the agent's death has left, however much the coordinator asks for.
+  const absl::Duration left = std::max(sweep_due_ - clock_.MonotonicNow(), absl::ZeroDuration());
+  ArmSweep(has_sweep_failed ? std::min(left, kSweepRetry) : left);
 }
 
 void Actor::Remember(const v1::ActionResult& result) {

@@ -1,13 +1,15 @@
 // The acting half of the agent: carries out typed actions, one at a time, and remembers what it did. Those that only
-// look run beside them.
+// look run beside them, and each driver of a load balancer has a queue of its own.
 #ifndef JETTYFLEET_AGENT_ACT_ACTOR_H_
 #define JETTYFLEET_AGENT_ACT_ACTOR_H_
 
 #include <systemd/sd-event.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -16,8 +18,8 @@
 #include "absl/status/status.h"
 #include "absl/time/time.h"
 #include "agent/act/actor_options.h"
-#include "agent/act/cib/cib.h"
 #include "agent/act/balancer/reload_watch.h"
+#include "agent/act/cib/cib.h"
 #include "agent/act/lease/lease_store.h"
 #include "agent/act/lease/lease_timer.h"
 #include "agent/act/look_lane.h"
@@ -80,14 +82,22 @@ class Actor {
 
  private:
   struct Job;
+  // The jobs of a queue run one at a time.
+  struct Queue {
+    std::deque<std::unique_ptr<Job>> waiting;
+    std::unique_ptr<Job> current;
+    Task<bool> running;
+    std::unique_ptr<Timer> ended_timer;
+  };
 
   static int OnLeaseFile(sd_event_source* source, const inotify_event* event, void* actor);
 
   std::optional<v1::ActionResult> AnswerAtOnce(const v1::Action& action);
   Job* FindJob(const std::string& action_id);
-  std::unique_ptr<Job> NewJob(absl::Duration timeout);
+  std::unique_ptr<Job> NewJob(absl::Duration timeout, const std::string& driver = "");
+  std::size_t CountWaiting(const std::string& driver) const;
   void Enqueue(std::unique_ptr<Job> job);
-  void StartNext();
+  void StartNext(Queue& queue);
   Task<bool> RunJob(Job& job);
   // Nothing; or why it cannot begin any more, after it has waited.
   std::optional<v1::ActionResult> RefuseLate(const Job& job) const;
@@ -100,7 +110,8 @@ class Actor {
   FaultHands HandsOf(Job& job);
   UndoCommandOf UndoCommands() const;
   void OnReload();
-  void OnJobEnded();
+  void OnJobEnded(Queue& queue);
+  void ArmSweepAfter(const Job& job);
   void Remember(const v1::ActionResult& result);
   std::string SerializedLeases() const;
   void NoticeLeases();
@@ -122,13 +133,10 @@ class Actor {
   std::optional<ReloadWatch> reloads_;
   EventSource watch_;
   std::string reported_leases_;
-  bool sweep_failed_ = false;
   bool ends_in_silence_ = false;
   absl::Duration sweep_due_;  // by the monotonic clock
-  std::deque<std::unique_ptr<Job>> waiting_;
-  std::unique_ptr<Job> current_;
-  Task<bool> running_;  // of current_
-  std::unique_ptr<Timer> ended_timer_;
+  // The key is the name of a driver, so that one that hangs delays no other. All other work has the empty name.
+  std::map<std::string, Queue> queues_;
   std::unique_ptr<Timer> sweep_timer_;
 };
 

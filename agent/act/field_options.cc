@@ -60,7 +60,7 @@ bool IsPath(absl::string_view path) {
 bool IsPrintable(absl::string_view text) { return std::all_of(text.begin(), text.end(), absl::ascii_isgraph); }
 
 bool IsBackendName(absl::string_view name) {
-  return IsProxyName(name) || (IsProxyName(WithoutDriver(name)) && IsTaskName(DriverOf(name)));
+  return IsProxyName(name) || (IsDriverName(WithoutDriver(name)) && IsTaskName(DriverOf(name)));
 }
 
 struct FormRule {
@@ -75,6 +75,7 @@ constexpr FormRule kForms[] = {
     {Allowed::LEASE_ID, IsLeaseId, "jettyfleet- plus 1 to 80 characters (a-z, 0-9, '-')"},
     {Allowed::PROXY_NAME, IsProxyName, kProxyNameForm},
     {Allowed::BACKEND, IsBackendName, kProxyNameForm},
+    {Allowed::SERVER, IsDriverName, kDriverNameForm},
     {Allowed::HOLDER, IsHolder, "a coordinator's UUID"},
     {Allowed::ADDRESS, IsAddress, "an IPv4 or IPv6 address"},
     {Allowed::TASK, IsTaskName, kTaskNameForm},

@@ -12,7 +12,9 @@
 #include "agent/pacemaker/cib_elements.h"
 #include "common/archive/archive_name.h"
 #include "common/archive/release_kind.h"
+#include "common/balancer_driver.h"
 #include "common/drill/actions.h"
+#include "common/haproxy/server_state.h"
 #include "common/proto_time.h"
 
 namespace jettyfleet {
@@ -34,6 +36,9 @@ std::string LeaseDurationProblem(const google::protobuf::Duration& duration) {
 }
 
 std::string Problem(const v1::SetLbServer& act) {
+  if (DriverOf(act.backend()).empty() && !IsProxyName(act.server())) {
+    return Wrong("server", act.server(), absl::StrCat("it must be ", kProxyNameForm));
+  }
   if (act.state() == v1::LbServerFact::ADMIN_STATE_READY) return "";
   if (act.state() != v1::LbServerFact::ADMIN_STATE_DRAIN && act.state() != v1::LbServerFact::ADMIN_STATE_MAINT) {
     return absl::StrCat("field state is ", static_cast<int>(act.state()), ": it must be ready, drain or maint");

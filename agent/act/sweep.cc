@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "agent/act/balancer/lb_server.h"
 #include "agent/act/fault/faults.h"
+#include "common/balancer_driver.h"
 #include "common/drill/actions.h"
 #include "common/proto_time.h"
 
@@ -70,13 +71,13 @@ std::vector<std::string> DropRecords(const CibDocument& cib, LeaseStore& leases,
 
 }  // namespace
 
-Task<SweepReport> SweepHost(Tools& tools, LeaseStore& leases, HostPaths paths, absl::Duration grace,
-                            bool in_silence) {
+Task<SweepReport> SweepHost(Tools& tools, LeaseStore& leases, HostPaths paths, absl::Duration grace, bool in_silence,
+                            std::optional<std::string> driver) {
   SweepReport report;
   const std::map<std::string, v1::LeaseRecord> records = leases.leases();
   for (const auto& [id, record] : records) {
     const bool over = FromProto(record.lease().ends_at()) + grace <= tools.clock().WallNow();
-    if (IsCibLease(record.lease())) continue;
+    if (IsCibLease(record.lease()) || (driver.has_value() && *driver != DriverOf(record.backend()))) continue;
     if (!over && record.boot_id() == leases.boot_id()) {
       if (!in_silence) continue;
       const bool ends_now = co_await MayEndInSilence(tools, record);

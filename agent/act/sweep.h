@@ -2,6 +2,7 @@
 #ifndef JETTYFLEET_AGENT_ACT_SWEEP_H_
 #define JETTYFLEET_AGENT_ACT_SWEEP_H_
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,9 +33,10 @@ struct SweepReport {
 };
 
 // HAProxy servers and faults whose lease ended `grace` ago, or was armed before this boot: its timer did not survive.
-// `in_silence`: also leases that end when no coordinator is heard. Writes nothing.
+// `in_silence`: also leases that end when no coordinator is heard. Writes nothing. With `driver`, it looks only at the
+// leases of that driver, or with an empty name at those of none.
 Task<SweepReport> SweepHost(Tools& tools, LeaseStore& leases, HostPaths paths, absl::Duration grace,
-                            bool in_silence = false);
+                            bool in_silence = false, std::optional<std::string> driver = std::nullopt);
 
 // Elements of ours in the CIB that ended `grace` ago, whichever agent recorded them, and the records of leases that are
 // not in the CIB (any more). A rule in the CIB outlives a reboot, so it is left until its end. With quorum only; OK

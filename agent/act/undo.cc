@@ -21,6 +21,7 @@
 #include "agent/act/sweep.h"
 #include "agent/act/task.h"
 #include "agent/act/tools.h"
+#include "common/balancer_driver.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 
@@ -80,7 +81,29 @@ Task<bool> UndoOnHost(Hands& hands, v1::LeaseRecord record) {
     hands.Say(absl::StrCat("left unchanged: ", result.message()));
     co_return true;
   }
-  co_return hands.NotUndone(absl::StrCat(what, ": ", result.message()));
+  const std::string advice =
+      DriverOf(record.backend()).empty()
+          ? ""
+          : absl::StrCat("; if the server no longer exists, run 'jettyfleet-agent undo --forget ", record.lease().id(),
+                         "'");
+  co_return hands.NotUndone(absl::StrCat(what, ": ", result.message(), advice));
+}
+
+Task<int> ForgetLease(Hands& hands, std::string lease_id) {
+  hands.ReadLeases();
+  const v1::LeaseRecord* const found = hands.leases.Find(lease_id);
+  if (found == nullptr || !IsLbLease(found->lease())) {
+    hands.NotUndone(absl::StrCat("this host has no lease ", lease_id, " for a load balancer's server"));
+    co_return 1;
+  }
+  const v1::LeaseRecord record = *found;
+  co_await EndTimedLease(hands.tools, hands.leases, record);
+  if (hands.leases.Find(lease_id) != nullptr) {
+    hands.NotUndone(absl::StrCat("lease ", lease_id, " could not be removed from ", hands.leases.directory()));
+    co_return 1;
+  }
+  hands.Say(absl::StrCat("left unchanged: ", DescribeHostLease(record.lease()), "; lease ", lease_id, " has ended"));
+  co_return 0;
 }
 
 Task<int> UndoLease(Hands& hands, std::string lease_id) {
@@ -357,6 +380,11 @@ int OneShot::UndoOne(const std::string& lease_id) {
   }
   Hands hands(*this);
   return RunToEnd(loop, UndoLease(hands, lease_id));
+}
+
+int OneShot::Forget(const std::string& lease_id) {
+  Hands hands(*this);
+  return RunToEnd(loop, ForgetLease(hands, lease_id));
 }
 
 int OneShot::UndoAll() {

@@ -7,8 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "common/run_command.h"
+#include "common/secrets/mask_secrets.h"
 #include "common/sha256.h"
 #include "common/text.h"
 

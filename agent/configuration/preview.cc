@@ -29,9 +29,9 @@
 #include "absl/strings/str_split.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_facts.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "common/file.h"
 #include "common/run_command.h"
+#include "common/secrets/mask_secrets.h"
 #include "common/text.h"
 #include "common/unique_fd.h"
 

@@ -19,12 +19,11 @@ bool BreaksUploads(const HaproxyBackend& backend) {
 bool WaitsForDeadNodes(const HaproxyBackend& backend) {
   if (!backend.is_http || backend.user_timeouts.empty()) return false;
   const auto has = [&backend](const char* directive) { return backend.directives.contains(directive); };
-  const bool connects_for_each_request = has("option http-server-close") || has("option httpclose");
   const bool probes = (has("option srvtcpka") || has("option tcpka")) && has("srvtcpka-idle") &&
                       has("srvtcpka-intvl") && has("srvtcpka-cnt");
   const bool retries = has("option redispatch") && (backend.retry_on.contains("empty-response") ||
                                                     backend.retry_on.contains("all-retryable-errors"));
-  return !connects_for_each_request || !probes || !retries;
+  return !probes || !retries;
 }
 
 }  // namespace
@@ -54,7 +53,7 @@ std::vector<HostFinding> ExamineBackends(const HaproxyConfiguration& configurati
          absl::StrCat("would keep clients waiting if a node lost power: ", absl::StrJoin(waiting, ", ")),
          HostFinding::kNote,
          absl::StrCat("if a node loses power, its clients wait for 'timeout server' and then get 504. To prevent this, "
-                      "add these settings to Jetty's backends (each request then opens a new connection): ",
+                      "add these settings to Jetty's backends: ",
                       settings)});
   }
   return findings;

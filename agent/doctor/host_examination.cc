@@ -13,6 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "agent/doctor/balancer_settings.h"
 #include "agent/doctor/haproxy_backends.h"
 #include "agent/haproxy/admin_socket.h"
 #include "agent/haproxy/configuration.h"
@@ -51,6 +52,7 @@ class Examination {
     if (!options_.is_balancer) Cluster();
     if (!options_.is_balancer) Jetty();
     Balancer();
+    for (HostFinding& finding : ExamineBalancerSettings(options_, hands_)) findings_.push_back(std::move(finding));
     Clock();
     Disk();
     Certificate();

@@ -8,6 +8,7 @@
 
 #include "absl/status/status.h"
 #include "absl/time/time.h"
+#include "agent/keepalived/virtual_servers.h"
 #include "agent/sockets/java_processes.h"
 #include "common/run_command.h"
 
@@ -31,6 +32,8 @@ struct ExaminationOptions {
   std::string node;
   std::string cluster;
   std::string haproxy_configuration = "/etc/haproxy/haproxy.cfg";
+  std::string nginx_servers = "/etc/nginx/jettyfleet";
+  std::string keepalived_configuration = kKeepalivedConfiguration;
   std::string os_release = "/etc/os-release";
 };
 

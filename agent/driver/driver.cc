@@ -14,7 +14,9 @@
 #include "agent/guarded/trusted_program.h"
 #include "common/balancer_driver.h"
 #include "common/haproxy/server_state.h"
+#include "common/harmful_settings.h"
 #include "common/maintenance/task_name.h"
+#include "common/secrets/request_secrets.h"
 #include "common/text.h"
 
 namespace jettyfleet {
@@ -26,7 +28,8 @@ constexpr std::size_t kMaxServers = 1024;
 constexpr std::size_t kMaxServersInMessage = 10;
 
 // A message may quote this text, and protobuf refuses a string that is not UTF-8.
-std::string Quotable(absl::string_view text) { return OneLine(text.substr(0, FindInvalidUtf8(text))); }
+// A driver's output may also contain the login of the load balancer's API.
+std::string Quotable(absl::string_view text) { return OneLine(HideSecrets(text.substr(0, FindInvalidUtf8(text)))); }
 
 // Returns false for a known key with a wrong value. Other keys are left for later versions of the contract.
 bool ReadKey(absl::string_view key, absl::string_view value, Fact* fact) {
@@ -57,6 +60,8 @@ bool ReadKey(absl::string_view key, absl::string_view value, Fact* fact) {
     fact->set_connects_from_host(true);
     return value == "local";
   }
+  if (key == kMaxFails || key == kWorkerShutdownTimeout)
+    (*fact->mutable_harmful_settings())[std::string(key)] = Quotable(value);
   return true;
 }
 
@@ -72,7 +77,7 @@ absl::StatusOr<Fact> ParseServerLine(const std::vector<absl::string_view>& words
   for (const auto state : {Fact::ADMIN_STATE_READY, Fact::ADMIN_STATE_DRAIN, Fact::ADMIN_STATE_MAINT}) {
     if (words.size() > 1 && words[1] == AdminWord(state)) fact.set_admin_state(state);
   }
-  if (!IsProxyName(words[0]) || fact.admin_state() == Fact::ADMIN_STATE_UNSPECIFIED) {
+  if (!IsDriverName(words[0]) || fact.admin_state() == Fact::ADMIN_STATE_UNSPECIFIED) {
     return absl::InvalidArgumentError("a line must begin with a server's name, followed by ready, drain or maint");
   }
   fact.set_server(std::string(words[0]));
@@ -92,21 +97,35 @@ absl::StatusOr<Fact> ParseServerLine(const std::vector<absl::string_view>& words
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> DriverCommand(const DriverDirectories& directories, const std::string& backend,
-                                                       const std::string& verb) {
+                                                       const std::string& verb, const std::string& server) {
   const std::string driver = DriverOf(backend);
-  if (!IsTaskName(driver) || !IsProxyName(WithoutDriver(backend))) {
+  if (!IsTaskName(driver) || !IsDriverName(WithoutDriver(backend))) {
     return absl::FailedPreconditionError(
         absl::StrCat("'", Quotable(backend), "' does not name a backend and a driver"));
   }
   for (const std::string& directory : {directories.site, directories.shipped}) {
     const std::string path = absl::StrCat(directory, "/", driver);
     const absl::Status trusted = CheckTrustedProgram(path);
-    if (trusted.ok()) return std::vector<std::string>{path, verb, WithoutDriver(backend)};
-    if (!absl::IsNotFound(trusted)) return trusted;
+    if (absl::IsNotFound(trusted)) continue;
+    if (!trusted.ok()) return trusted;
+    std::vector<std::string> command = {path, verb, WithoutDriver(backend)};
+    if (!server.empty()) command.push_back(server);
+    for (const std::string& word : command) {
+      // The shipped drivers have no options.
+      if (directory == directories.shipped || !absl::StartsWith(word, "-")) continue;
+      return absl::FailedPreconditionError(absl::StrCat("driver ", driver, " could take the name '", Quotable(word),
+                                                        "' for an option; choose a name that does not begin with '-'"));
+    }
+    return command;
   }
   return absl::FailedPreconditionError(absl::StrCat("there is no driver ", driver, " in ", directories.site, " or ",
                                                     directories.shipped,
                                                     "; install it, or correct 'driver' in the description"));
+}
+
+std::string LastErrorLine(const CommandResult& result) {
+  const absl::string_view errors = absl::StripAsciiWhitespace(result.err);
+  return Quotable(errors.substr(errors.rfind('\n') + 1));
 }
 
 absl::Status CheckDriverResult(const std::string& backend, const CommandResult& result) {
@@ -117,8 +136,7 @@ absl::Status CheckDriverResult(const std::string& backend, const CommandResult& 
     return absl::UnavailableError(
         absl::StrCat(driver, result.status.message(), "; check that the interpreter in its first line is installed"));
   }
-  const absl::string_view errors = absl::StripAsciiWhitespace(result.err);
-  const std::string last_line = Quotable(errors.substr(errors.rfind('\n') + 1));
+  const std::string last_line = LastErrorLine(result);
   if (!last_line.empty()) return absl::UnavailableError(driver + last_line);
   return absl::UnavailableError(result.signal != 0 ? absl::StrCat(driver, "it was killed by signal ", result.signal)
                                                    : absl::StrCat(driver, "it exited with ", result.exit_code));

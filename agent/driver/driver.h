@@ -22,9 +22,13 @@ struct DriverDirectories {
   std::string shipped = "/usr/lib/jettyfleet/balancers";
 };
 
-// Returns the command line "DRIVER VERB BACKEND", or FailedPrecondition if there is no program that root may run.
+// Returns the command line "DRIVER VERB BACKEND [SERVER]". FailedPrecondition means that there is no program that root
+// may run, or that the program could take a name for an option.
 absl::StatusOr<std::vector<std::string>> DriverCommand(const DriverDirectories& directories, const std::string& backend,
-                                                       const std::string& verb);
+                                                       const std::string& verb, const std::string& server = "");
+
+// Returns the last line of the driver's standard error, without the secrets in it.
+std::string LastErrorLine(const CommandResult& result);
 
 // Returns an error with the driver's own last line, unless it has succeeded.
 absl::Status CheckDriverResult(const std::string& backend, const CommandResult& result);

@@ -215,6 +215,7 @@ absl::StatusOr<LbServerState> ParseServerState(absl::string_view answer, const s
   const std::size_t operation_at = index_of("srv_op_state");
   absl::StatusOr<LbServerState> found =
       absl::NotFoundError(absl::StrCat("HAProxy's backend ", backend, " has no server ", server));
+  bool has_others = false;
   bool others_serve = false;
   for (std::size_t i = 2; i < lines.size(); ++i) {
     const std::vector<absl::string_view> fields = absl::StrSplit(lines[i], ' ', absl::SkipEmpty());
@@ -231,6 +232,7 @@ absl::StatusOr<LbServerState> ParseServerState(absl::string_view answer, const s
     const bool is_up = is_told && (operation == kStarting || operation == kRunning);
     const bool has_flags = absl::SimpleAtoi(fields[state_at], &flags);
     if (fields[server_at] != server) {
+      has_others = true;
       others_serve = others_serve || (is_up && has_flags && (flags & (kForcedDrain | kInheritedDrain)) == 0);
       continue;
     }
@@ -252,7 +254,9 @@ absl::StatusOr<LbServerState> ParseServerState(absl::string_view answer, const s
                                                 : v1::LbServerFact::ADMIN_STATE_READY;
     found = std::move(state);
   }
-  if (found.ok()) found->others_serve = others_serve;
+  if (!found.ok()) return found;
+  found->has_others = has_others;
+  found->others_serve = others_serve;
   return found;
 }
 

@@ -72,7 +72,8 @@ struct LbServerState {
   // What HAProxy's own checks make of it, where it makes any.
   bool is_checked = false;
   bool is_up = false;
-  // Another server of the same backend takes new clients.
+  // The backend has another server, and one of those takes new clients.
+  bool has_others = false;
   bool others_serve = false;
 };
 

@@ -25,7 +25,7 @@
 #include "agent/inspect/digest/tree_digest.h"
 #include "agent/inspect/host/host_fact.h"
 #include "agent/inspect/jetty/jetty_facts.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "agent/inspect/jetty/masked_text.h"
 #include "agent/inspect/jetty/session_stores.h"
 #include "agent/inspect/path/path_inspection.h"
 #include "agent/inspect/unit/java_process.h"

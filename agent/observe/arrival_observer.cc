@@ -1,5 +1,6 @@
 #include "agent/observe/arrival_observer.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/time/clock.h"
 #include "common/clock.h"
 #include "common/proto_time.h"
@@ -59,9 +60,17 @@ absl::StatusOr<v1::ArrivalFact> ArrivalObserver::ReadResource(const std::string&
 void ArrivalObserver::Collect() {
   for (auto& [resource, watching] : watching_) {
     for (const TcpArrival& arrival : watching.tap.Read()) {
+      watching.protocols.emplace(arrival.port, arrival.protocol);
       if (!node_.is_own_address(arrival.peer)) watching.log.Add(arrival);
     }
   }
+}
+
+bool ArrivalObserver::GetsPlainHttp(uint16_t port) const {
+  return absl::c_any_of(watching_, [port](const auto& entry) {
+    return entry.second.protocols.contains({port, TcpArrival::Protocol::kPlainHttp1}) &&
+           !entry.second.protocols.contains({port, TcpArrival::Protocol::kTlsOrHttp2});
+  });
 }
 
 }  // namespace jettyfleet

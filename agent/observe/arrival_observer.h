@@ -29,6 +29,8 @@ class ArrivalObserver {
   void SetWatch(const v1::Watch& watch);
   // Returns one ArrivalFact for each resource.
   v1::HostChange Read();
+  // Returns true if HTTP/1 without TLS has arrived at the port during the present watch, and nothing else.
+  bool GetsPlainHttp(uint16_t port) const;
 
  private:
   struct Watching {
@@ -36,6 +38,7 @@ class ArrivalObserver {
     // This is a reading of the monotonic clock.
     absl::Duration since;
     ArrivalLog log;
+    std::set<std::pair<uint16_t, TcpArrival::Protocol>> protocols = {};
   };
 
   absl::StatusOr<v1::ArrivalFact> ReadResource(const std::string& resource, const std::set<uint16_t>& ports);

@@ -18,7 +18,8 @@ absl::StatusOr<std::map<std::string, uint32_t>> CountBusyConnections(const NodeF
                                                                      const std::set<uint16_t>& ports) {
   const v1::HttpFact health = node.health(resource);
   std::set<uint16_t> plain_http_ports = ports;
-  std::erase_if(plain_http_ports, [&health](uint16_t port) { return !SpeaksPlainHttp(health, port); });
+  std::erase_if(plain_http_ports,
+                [&](uint16_t port) { return !SpeaksPlainHttp(health, port) && !node.gets_plain_http(port); });
   const absl::StatusOr<std::vector<Listener>> connections = DumpClients(ports, plain_http_ports);
   if (!connections.ok()) return connections.status();
   std::map<std::string, uint32_t> by_peer;

@@ -18,6 +18,8 @@ struct NodeFacts {
   // Returns the last answer of a resource's health page.
   std::function<v1::HttpFact(const std::string& resource)> health;
   std::function<bool(const std::string& address)> is_own_address;
+  // Returns true if requests in HTTP/1 without TLS have been seen to arrive at the port.
+  std::function<bool(uint16_t port)> gets_plain_http = [](uint16_t) { return false; };
 };
 
 // Returns the number of connections to `ports` that may have a request in progress, by the address of their peer.

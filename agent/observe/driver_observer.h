@@ -9,15 +9,16 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "agent/driver/driver.h"
 #include "agent/loop.h"
-#include "agent/observe/after_all.h"
 #include "agent/observe/server_observer.h"
 #include "agent/process.h"
 
 namespace jettyfleet {
 
-// It runs `status` for each backend every few seconds and on request, but never twice at once.
+// It runs `status` for each backend every few seconds and on request, but never twice at once. Each backend is reported
+// as soon as its driver has answered. A request does not wait for a driver that hangs, whose servers have an error.
 class DriverObserver final : public ServerObserver {
  public:
   DriverObserver(Loop& loop, ProcessRunner& processes, DriverDirectories directories,
@@ -28,23 +29,40 @@ class DriverObserver final : public ServerObserver {
   const std::vector<v1::LbServerFact>& servers() const override { return servers_; }
 
  private:
-  void RunAfterPause();
-  void RunDrivers();
-  void Publish();
+  using Listing = absl::StatusOr<std::vector<v1::LbServerFact>>;
+  using Callbacks = std::vector<std::function<void()>>;
+
+  // A backend stays here once it was watched, so that a running driver can refer to it.
+  struct Backend {
+    std::string name;
+    std::vector<v1::WatchedServer> watched;
+    std::vector<v1::LbServerFact> servers;
+    bool is_running = false;
+    bool is_hanging = false;
+    // Its driver has answered slowly before, so a slow answer does not mean that it hangs.
+    bool is_slow = false;
+    // A request that arrives during a run is answered by the next run.
+    Callbacks awaiting_this_run;
+    Callbacks awaiting_next_run;
+    // This is a reading of the monotonic clock.
+    absl::Duration last_ended = -absl::InfiniteDuration();
+    // This starts the next run, or during a run notices that the driver hangs.
+    std::unique_ptr<Timer> timer;
+  };
+
+  void RunAfterPause(Backend& backend);
+  void Run(Backend& backend);
+  void OnHanging(Backend& backend);
+  void OnEnded(Backend& backend, const Listing& listed);
+  void Publish(Backend& backend, const Listing& listed);
+  bool HasOtherBackends(const Backend& backend) const;
 
   Loop& loop_;
   ProcessRunner& processes_;
   const DriverDirectories directories_;
   const std::function<void(v1::HostChange)> on_change_;
-  std::vector<v1::WatchedServer> watched_;
-  // This has the answers of the current reading, by backend.
-  std::map<std::string, absl::StatusOr<std::vector<v1::LbServerFact>>> listed_;
+  std::map<std::string, Backend> backends_;
   std::vector<v1::LbServerFact> servers_;
-  Readings readings_{[this] { RunAfterPause(); }};
-  // This is a reading of the monotonic clock.
-  absl::Duration last_ended_ = -absl::InfiniteDuration();
-  std::unique_ptr<Timer> pause_;
-  std::unique_ptr<Timer> next_;
 };
 
 }  // namespace jettyfleet

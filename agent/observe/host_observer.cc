@@ -136,7 +136,9 @@ NodeFacts HostObserver::FactsOfThisNode() const {
     const auto& own = addresses_.fact().addresses();
     return IsLoopback(address) || std::find(own.begin(), own.end(), address) != own.end();
   };
-  return {.health = [this](const std::string& resource) { return health_.facts()[resource]; }, .is_own_address = is_own};
+  return {.health = [this](const std::string& resource) { return health_.facts()[resource]; },
+          .is_own_address = is_own,
+          .gets_plain_http = [this](uint16_t port) { return arrivals_.GetsPlainHttp(port); }};
 }
 
 const ServerObserver* HostObserver::ObserverOf(const v1::WatchedServer& server) const {

@@ -73,7 +73,7 @@ class RedirectChain : public std::enable_shared_from_this<RedirectChain> {
       : io_(io),
         tls_(tls),
         job_(std::move(job)),
-        name_(absl::StrCat(job_.message.method, " ", job_.message.target)),
+        name_(absl::StrCat(job_.message.method, " ", job_.message.target.substr(0, job_.message.target.find('?')))),
         session_(std::move(session)),
         expected_(std::move(expected)),
         done_(std::move(done)),

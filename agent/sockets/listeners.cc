@@ -6,10 +6,11 @@
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <linux/sock_diag.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <cstring>
@@ -22,14 +23,26 @@ namespace {
 
 constexpr std::size_t kMostSockets = 65536;
 constexpr uint32_t kIdleMs = 5000;
+// The C library's header has these two states, but its tcp_info lacks the counts of segments.
+constexpr int kTcpEstablished = 1;
+constexpr int kTcpListen = 10;
+constexpr uint32_t kLongestAckDelayMs = 500;
 constexpr std::size_t kDatagramBytes = 64 << 10;
 
 absl::Status Failed(const char* what) { return absl::UnavailableError(absl::StrCat(what, ": ", strerror(errno))); }
 
 // The kernel counts these times in clock ticks, and starts both at the handshake. Equal times may therefore be a
-// request that still waits for its answer.
+// request that still waits for its answer, or one that was answered within a tick.
 bool IsAnsweredAndQuiet(const tcp_info& info) {
-  return info.tcpi_last_data_sent < info.tcpi_last_data_recv && info.tcpi_last_data_sent > kIdleMs;
+  if (info.tcpi_last_data_sent <= kIdleMs || info.tcpi_last_data_sent > info.tcpi_last_data_recv) return false;
+  if (info.tcpi_last_data_sent < info.tcpi_last_data_recv) return true;
+  const bool has_answered_only_request = info.tcpi_data_segs_in == 1 && info.tcpi_data_segs_out > 0;
+  // A request carries the acknowledgement of all that was sent before it, so a later one is that of its response.
+  // Keepalive probes count as acknowledgements too, but come only after seconds.
+  const bool is_response_acknowledged = info.tcpi_data_segs_out > 0 &&
+                                        info.tcpi_last_ack_recv < info.tcpi_last_data_recv &&
+                                        info.tcpi_last_data_recv - info.tcpi_last_ack_recv < kLongestAckDelayMs;
+  return has_answered_only_request || is_response_acknowledged;
 }
 
 Listener ToListener(const inet_diag_msg& message, const ConnectionsAt* wanted, const char* attributes, int length) {
@@ -48,10 +61,10 @@ Listener ToListener(const inet_diag_msg& message, const ConnectionsAt* wanted, c
     if (attribute->rta_type == INET_DIAG_CGROUP_ID && RTA_PAYLOAD(attribute) >= sizeof listener.cgroup_id) {
       memcpy(&listener.cgroup_id, RTA_DATA(attribute), sizeof listener.cgroup_id);
     }
-    // Newer kernels tell more than this.
-    if (attribute->rta_type == INET_DIAG_INFO && RTA_PAYLOAD(attribute) >= sizeof(tcp_info)) {
-      tcp_info info;
-      memcpy(&info, RTA_DATA(attribute), sizeof info);
+    // The structure grows with each version of the kernel.
+    if (attribute->rta_type == INET_DIAG_INFO) {
+      tcp_info info = {};
+      memcpy(&info, RTA_DATA(attribute), std::min<std::size_t>(sizeof info, RTA_PAYLOAD(attribute)));
       listener.is_idle = is_plain_http && IsAnsweredAndQuiet(info);
     }
   }
@@ -68,7 +81,7 @@ absl::Status DumpFamily(int fd, uint8_t family, const ConnectionsAt* wanted, std
   message.header.nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
   message.request.sdiag_family = family;
   message.request.sdiag_protocol = IPPROTO_TCP;
-  message.request.idiag_states = 1u << (wanted == nullptr ? TCP_LISTEN : TCP_ESTABLISHED);
+  message.request.idiag_states = 1u << (wanted == nullptr ? kTcpListen : kTcpEstablished);
   if (wanted != nullptr) message.request.idiag_ext = 1u << (INET_DIAG_INFO - 1);
   if (send(fd, &message, sizeof message, 0) != sizeof message) return Failed("sock_diag request");
   std::string buffer(kDatagramBytes, '\0');

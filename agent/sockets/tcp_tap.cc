@@ -79,6 +79,12 @@ std::size_t FingerprintOf(absl::string_view data) {
   return std::hash<std::string>()(std::string(data.substr(0, length)));
 }
 
+TcpArrival::Protocol ProtocolOf(absl::string_view data) {
+  if (data.empty() || absl::StartsWith(data, "PROX") || data[0] == '\r') return TcpArrival::Protocol::kUnknown;
+  const bool is_http1 = absl::ascii_isupper(data[0]) && !absl::StartsWith(data, "PRI ");
+  return is_http1 ? TcpArrival::Protocol::kPlainHttp1 : TcpArrival::Protocol::kTlsOrHttp2;
+}
+
 std::string PeerAddress(const sockaddr_storage& peer) {
   char text[INET6_ADDRSTRLEN] = {};
   if (peer.ss_family == AF_INET) {
@@ -126,7 +132,9 @@ std::optional<TcpArrival> ParseTcpSegment(absl::string_view segment) {
   arrival.peer_port = ntohs(header.source);
   arrival.port = ntohs(header.dest);
   arrival.is_connection_attempt = header.syn != 0;
-  arrival.fingerprint = FingerprintOf(absl::ClippedSubstr(segment, std::size_t{4} * header.doff));
+  const absl::string_view data = absl::ClippedSubstr(segment, std::size_t{4} * header.doff);
+  arrival.fingerprint = FingerprintOf(data);
+  arrival.protocol = ProtocolOf(data);
   return arrival;
 }
 

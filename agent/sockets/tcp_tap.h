@@ -23,6 +23,8 @@ struct TcpArrival {
   uint16_t port = 0;
   // If this is false, it is the beginning of an HTTP request, of a TLS handshake or of a PROXY header.
   bool is_connection_attempt = false;
+  // A PROXY header says nothing about what follows it.
+  enum class Protocol { kUnknown, kPlainHttp1, kTlsOrHttp2 } protocol = Protocol::kUnknown;
   // Requests with the same method and path have the same value. Nothing else of a request is kept.
   std::size_t fingerprint = 0;
 };

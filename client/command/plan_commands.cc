@@ -1,13 +1,17 @@
 #include <utility>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
+#include "client/command/config_folder.h"
 #include "common/description/description_yaml.h"
 #include "common/description/yaml_reader.h"
 #include "common/file.h"
 #include "common/json.h"
+#include "common/random.h"
 #include "common/render/apache_config.h"
+#include "common/render/config_files.h"
 #include "common/render/fleet_views.h"
 #include "common/render/nginx_config.h"
 #include "common/render/text.h"
@@ -51,6 +55,7 @@ ExitCode ReadDescription(Session& session, const Arguments& arguments, Descripti
   std::vector<std::string> warnings;
   absl::StatusOr<v1::ClusterDescription> parsed = text.ok() ? ParseDescription(*text, name, &warnings) : text.status();
   if (!parsed.ok()) return FailUsage(session.console(), parsed.status().message());
+  for (std::string& warning : WarningsOnDescription(*text, name)) warnings.push_back(std::move(warning));
   for (const std::string& warning : warnings) PrintError(session.console(), "warning: " + warning);
   *file = {name, *std::move(text)};
   *description = *std::move(parsed);
@@ -121,10 +126,19 @@ ExitCode RunDescribe(Session& session, const Arguments& arguments) {
 
 namespace {
 
-ExitCode PrintConfiguration(Session& session, const Arguments& arguments, decltype(RenderHaproxy)& render) {
+using FileRenderer = absl::FunctionRef<ConfigFiles(const v1::ClusterDescription&, const std::string& host)>;
+
+ExitCode RenderConfiguration(Session& session, const Arguments& arguments, decltype(RenderHaproxy)& render,
+                             FileRenderer render_files) {
   DescriptionFile file;
   v1::ClusterDescription description;
   if (const ExitCode read = ReadDescription(session, arguments, &file, &description); read != kExitYes) return read;
+  if (!arguments.out.empty()) {
+    const ConfigFiles files = render_files(description, arguments.host);
+    const absl::Status written =
+        files.ok() ? WriteConfigFiles(*files, arguments.out, session.console().out) : files.status();
+    return written.ok() ? kExitYes : FailUsage(session.console(), written.message());
+  }
   const absl::StatusOr<std::string> text = render(description, arguments.host);
   if (!text.ok()) return FailUsage(session.console(), text.status().message());
   session.console().out << *text << std::flush;
@@ -134,15 +148,19 @@ ExitCode PrintConfiguration(Session& session, const Arguments& arguments, declty
 }  // namespace
 
 ExitCode RunRenderHaproxy(Session& session, const Arguments& arguments) {
-  return PrintConfiguration(session, arguments, RenderHaproxy);
+  return RenderConfiguration(session, arguments, RenderHaproxy, HaproxyConfigFiles);
 }
 
 ExitCode RunRenderNginx(Session& session, const Arguments& arguments) {
-  return PrintConfiguration(session, arguments, RenderNginx);
+  return RenderConfiguration(session, arguments, RenderNginx, NginxConfigFiles);
 }
 
 ExitCode RunRenderApache(Session& session, const Arguments& arguments) {
-  return PrintConfiguration(session, arguments, RenderApache);
+  constexpr int kKeyDigits = 32;
+  const auto render_files = [](const v1::ClusterDescription& description, const std::string& host) {
+    return ApacheConfigFiles(description, host, RandomHex(kKeyDigits));
+  };
+  return RenderConfiguration(session, arguments, RenderApache, render_files);
 }
 
 ExitCode RunRestore(Session& session, const Arguments& arguments) {

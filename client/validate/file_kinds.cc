@@ -32,7 +32,11 @@ void AddError(const absl::Status& status, FileDiagnostics* diagnostics) {
 }
 
 void CheckClusterFile(absl::string_view bytes, FileDiagnostics* diagnostics) {
-  AddError(ParseDescription(bytes, diagnostics->file).status(), diagnostics);
+  const absl::Status parsed = ParseDescription(bytes, diagnostics->file).status();
+  AddError(parsed, diagnostics);
+  if (!parsed.ok()) return;
+  for (const std::string& warning : WarningsOnDescription(bytes, diagnostics->file))
+    diagnostics->warnings.push_back(warning);
 }
 
 void CheckAccessFile(absl::string_view bytes, FileDiagnostics* diagnostics) {

@@ -18,6 +18,7 @@
 #include "common/balancer_driver.h"
 #include "common/check_port.h"
 #include "common/description/description_keys.h"
+#include "common/description/likely_mistakes.h"
 #include "common/description/url_login.h"
 #include "common/description/validate.h"
 #include "common/description/yaml_fields.h"
@@ -246,6 +247,8 @@ void FillInResource(v1::ResourceDescription* resource) {
   if (sessions->affinity() == Sessions::AFFINITY_WORKER_NAME) sessions->set_cookie(kWorkerNameCookie);
 }
 
+constexpr YamlWord kConnections[] = {{"reuse", v1::LoadBalancerDescription::CONNECTIONS_REUSE},
+                                     {"per-request", v1::LoadBalancerDescription::CONNECTIONS_PER_REQUEST}};
 constexpr YamlKey kLoadBalancer[] = {
     {.key = "host"},
     {.key = "driver"},
@@ -256,6 +259,7 @@ constexpr YamlKey kLoadBalancer[] = {
     {.key = "notices_within"},
     {.key = "sources", .flow = true, .may_be_empty = true},
     {.key = "traffic_within"},
+    {.key = "connections", .words = kConnections},
 };
 constexpr absl::Duration kNoticesWithin = absl::Seconds(15);
 
@@ -510,6 +514,20 @@ absl::Status ErrorInDescription(absl::string_view yaml, absl::string_view file_n
   ReadKeys(file, *root, "", kCluster, &description);
   file.FailAtPath(path, what);
   return file.status();
+}
+
+std::vector<std::string> WarningsOnDescription(absl::string_view yaml, absl::string_view file_name) {
+  constexpr std::size_t kMostWarnings = 20;
+  const absl::StatusOr<YamlNode> root = ParseYaml(yaml, file_name);
+  if (!root.ok()) return {};
+  std::vector<std::string> warnings;
+  for (const LikelyMistake& mistake : FindLikelyMistakes(yaml, *root)) {
+    if (warnings.size() == kMostWarnings) break;
+    YamlFile file{std::string(file_name)};
+    file.Fail(mistake.at, mistake.path, mistake.what);
+    warnings.emplace_back(file.status().message());
+  }
+  return warnings;
 }
 
 std::string EmitDescription(const v1::ClusterDescription& description) {

@@ -19,6 +19,9 @@ namespace jettyfleet {
 absl::StatusOr<v1::ClusterDescription> ParseDescription(absl::string_view yaml, absl::string_view file,
                                                         std::vector<std::string>* warnings = nullptr);
 
+// Returns a line for each value of a valid description that is legal, but surely not meant.
+std::vector<std::string> WarningsOnDescription(absl::string_view yaml, absl::string_view file_name);
+
 // An error about what stands at `path` ("nodes[1]") of a description that ParseDescription has read: where in `file` it
 // is, its key, and `what`.
 absl::Status ErrorInDescription(absl::string_view yaml, absl::string_view file, const std::string& path,

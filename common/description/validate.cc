@@ -37,8 +37,11 @@ constexpr std::size_t kLongestId = 63;
 constexpr absl::Duration kLongestNotice = absl::Minutes(5);
 constexpr absl::string_view kAutoUnit = "auto";
 
-void CheckProxyName(const Spot& at, absl::string_view name) {
-  if (!IsProxyName(name)) at.Fail("must be ", kProxyNameForm);
+void CheckProxyName(const Spot& at, absl::string_view name, const v1::LoadBalancerDescription& balancer) {
+  const std::string& driver = balancer.driver();
+  const bool is_for_own_driver = !driver.empty() && driver != "haproxy" && !IsShippedDriver(driver);
+  if (is_for_own_driver ? IsDriverName(name) : IsProxyName(name)) return;
+  at.Fail("must be ", is_for_own_driver ? kDriverNameForm : kProxyNameForm);
 }
 
 void CheckLabels(const Spot& at, const v1::ClusterDescription& description) {
@@ -183,7 +186,7 @@ void CheckServers(const Spot& at, const v1::ClusterDescription& description, con
       const std::string whose = resource.nodes().empty() ? "the cluster's nodes" : "the nodes of " + resource.name();
       at[node].Fail(node, " is not among ", whose, "; add it to 'nodes' or remove this entry");
     }
-    CheckProxyName(at[node], server);
+    CheckProxyName(at[node], server, balancer);
     if (!seen.insert(server).second) at[node].Fail("server ", server, " is already assigned to another node");
   }
   for (const std::string& node : wanted) {
@@ -201,6 +204,10 @@ void CheckSteering(const Spot& at, const v1::LoadBalancerDescription& balancer) 
   }
   if (!balancer.driver().empty() && balancer.check_port() != 0)
     at["driver"].Fail("cannot be combined with check_port; remove one");
+  const bool is_haproxy = (balancer.driver().empty() || balancer.driver() == "haproxy") && balancer.check_port() == 0;
+  if (balancer.connections() != v1::LoadBalancerDescription::CONNECTIONS_UNSPECIFIED && !is_haproxy) {
+    at["connections"].Fail("only changes what 'route render haproxy' generates; remove it");
+  }
   if (!CheckCount(at["sources"], balancer.sources_size(), kMostSources, "addresses")) return;
   for (int i = 0; i < balancer.sources_size(); ++i) {
     if (!IsIpNetwork(balancer.sources(i))) at["sources"][i].Fail("must be an IP address, or a network like 10.0.0.0/24");
@@ -230,7 +237,7 @@ void CheckLoadBalancers(const Spot& at, const v1::ClusterDescription& descriptio
     }
     const std::string backend = balancer.driver().empty() ? balancer.backend() : WithoutDriver(balancer.backend());
     const bool is_stored_form = balancer.backend() == DriverBackend(backend, balancer.driver());
-    CheckProxyName(at[i]["backend"], is_stored_form ? backend : balancer.backend());
+    CheckProxyName(at[i]["backend"], is_stored_form ? backend : balancer.backend(), balancer);
     if (!seen.insert({balancer.host(), DriverBackend(backend, balancer.driver())}).second) {
       at[i]["backend"].Fail("backend ", balancer.backend(), " of ", balancer.host(), " is described twice");
     }

@@ -8,12 +8,10 @@
 
 namespace jettyfleet {
 
-// A node without power closes no connection. Keepalive probes end a connection that waits for an answer, but the
-// kernel sends none while data is unacknowledged. Each request therefore gets a new connection, which fails by
-// `timeout connect` and is retried elsewhere. Without `timeout queue`, that short time would also limit the wait for a
-// server that has reached its `maxconn`.
+// A node without power closes no connection. Keepalive probes end a connection that waits for an answer, and a new
+// connection fails by `timeout connect`; both are retried elsewhere. Without `timeout queue`, that short time would
+// also limit the wait for a server that has reached its `maxconn`.
 inline constexpr absl::string_view kPowerCutSettings[] = {
-    "option http-server-close",
     "timeout connect 2s",
     "timeout queue 1m",
     "option srvtcpka",
@@ -25,6 +23,10 @@ inline constexpr absl::string_view kPowerCutSettings[] = {
     "retry-on conn-failure empty-response",
     "http-request disable-l7-retry unless METH_GET",
 };
+
+// The kernel sends no probes while data is unacknowledged, so a request that reuses a connection just after the power
+// cut waits for `timeout server`. This setting prevents that, at the price of a new connection for each request.
+inline constexpr absl::string_view kConnectionPerRequest = "option http-server-close";
 
 // `tcp-ut` also expires while a healthy server's receive window is full, so it breaks an upload that the application
 // does not read at once. It does no harm if `timeout server` would end that upload first. Zero means "not set".

@@ -33,7 +33,7 @@ bool ContainsPlaceholder(absl::string_view text) {
 }
 
 bool RequestContains(const v1::HttpRequest& request, absl::string_view placeholder) {
-  return absl::StrContains(request.data(), placeholder) ||
+  return absl::StrContains(request.data(), placeholder) || absl::StrContains(request.path(), placeholder) ||
          absl::c_any_of(request.headers(),
                         [placeholder](const auto& header) { return absl::StrContains(header.second, placeholder); });
 }
@@ -57,11 +57,14 @@ std::string MethodProblem(const std::string& method) {
 }
 
 std::string PathProblem(const std::string& path) {
+  if (absl::c_any_of(path, [](unsigned char c) { return c > 0x7f; })) {
+    return "must be percent-encoded, as a browser sends it: write %C3%B6 for an o with an umlaut";
+  }
   if (!absl::StartsWith(path, "/") || path.size() > kMaxPathBytes || !absl::c_all_of(path, absl::ascii_isgraph)) {
     return "must begin with '/' and contain no spaces";
   }
-  if (ContainsPlaceholder(path))
-    return "cannot contain credentials, because servers log paths; put them into headers or data";
+  if (ContainsPlaceholder(path.substr(0, path.find('?'))))
+    return "cannot contain credentials before the '?'; put them into headers, data or the query";
   return "";
 }
 
@@ -194,7 +197,7 @@ std::map<std::string, std::string> HeadersOf(const v1::HttpRequest& request) {
 }
 
 bool HasPlaceholders(const v1::HttpRequest& request) {
-  return ContainsPlaceholder(request.data()) ||
+  return ContainsPlaceholder(request.data()) || ContainsPlaceholder(request.path()) ||
          absl::c_any_of(request.headers(), [](const auto& header) { return ContainsPlaceholder(header.second); });
 }
 
@@ -227,6 +230,7 @@ absl::StatusOr<PreparedRequest> PrepareRequest(const v1::HttpRequest& request,
   if (!prepared.body.empty()) {
     prepared.body = Substitute(prepared.body, *line, EncoderFor(*FindHeader(prepared.headers, "Content-Type")));
   }
+  prepared.target = Substitute(prepared.target, *line, FormEncoded);
   for (auto& [name, value] : prepared.headers) value = Substitute(value, *line, Unencoded);
   return prepared;
 }

@@ -36,7 +36,7 @@ bool IsReadOnly(const v1::HttpRequest& request);
 // '{' or '[', and otherwise a form.
 std::map<std::string, std::string> HeadersOf(const v1::HttpRequest& request);
 
-// Returns whether the headers or the data contain ${user}, ${password} or ${secret}.
+// Returns whether the query, the headers or the data contain ${user}, ${password} or ${secret}.
 bool HasPlaceholders(const v1::HttpRequest& request);
 
 // Returns `request` with `credentials` unless it names its own, and with those of `headers` that it does not have.

@@ -15,7 +15,10 @@ constexpr int64_t kMaxCompiledTextBytes = 1 << 20;
 
 }  // namespace
 
-std::string RequestName(const v1::HttpRequest& request) { return absl::StrCat(MethodOf(request), " ", request.path()); }
+std::string RequestName(const v1::HttpRequest& request) {
+  // The query is left out, because it may hold a token.
+  return absl::StrCat(MethodOf(request), " ", request.path().substr(0, request.path().find('?')));
+}
 
 absl::StatusOr<ExpectedResponse> ExpectedResponse::Of(const v1::HttpRequest& request, bool inherits_credentials) {
   ExpectedResponse expected;

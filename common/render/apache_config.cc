@@ -13,15 +13,17 @@ constexpr std::size_t kApacheLongestCheckPath = 63;
 
 // Only root can bind port 488, so no other user can receive the key while Apache is stopped.
 constexpr char kApacheHead[] = R"conf(# Rendered by `jettyfleet route render apache` from a cluster's description.
-# Each line "File:" begins a file. Its path is relative to Apache's ServerRoot.
+# Each line "File:" begins a file. The option --out writes these files into Apache's ServerRoot.
 # Apache needs the modules proxy, proxy_http, proxy_balancer, proxy_hcheck, lbmethod_byrequests and headers.
 
 # File: jettyfleet/manager.conf
-# Include this file outside every <VirtualHost>. The key keeps other users of this host out. Create it once:
+# Include this file outside every <VirtualHost>. The key keeps other users of this host out.
+# `route render apache --out` creates it, and so does this command:
 #     (umask 077; echo "Define JETTYFLEET_KEY $(cat /proc/sys/kernel/random/uuid)" > jettyfleet/manager.key)
 Include jettyfleet/manager.key
 Listen 127.0.0.1:488
 <VirtualHost 127.0.0.1:488>
+    ServerName localhost
     CustomLog /dev/null common
     <Location /jettyfleet-manager>
         ProxyPass !
@@ -81,7 +83,9 @@ std::string ApacheMembersFile(const ProxiedBackend& backend) {
   std::string text =
       absl::StrCat(ConfigFileHeading(backend.name + ".members"),
                    "# jettyfleet changes only the \"status\" parameter in this file.\n"
-                   "# Each request gets a new connection. If Apache cannot connect, it tries another member.\n");
+                   "# Each request gets a new connection. If Apache cannot connect, it tries another member.\n"
+                   "# Apache's checks wait as long as clients do, so a frozen node gets clients until it is drained.\n"
+                   "# Apache also adds up failed checks that were not in a row, which is why hcfails is high.\n");
   std::string check = "TCP";
   if (ApacheCanRequestHealth(backend.resource)) {
     check = absl::StrCat(health.method().empty() ? "GET" : health.method(), " hcuri=", health.path(),
@@ -93,7 +97,7 @@ std::string ApacheMembersFile(const ProxiedBackend& backend) {
     if (server.name != server.node) absl::StrAppend(&text, "# name=", server.name, "\n");
     absl::StrAppend(
         &text, "BalancerMember ", backend.tls ? "https://" : "http://", server.endpoint, " route=", server.node,
-        " connectiontimeout=2 retry=5 disablereuse=On upgrade=websocket \\\n    hcinterval=1 hcfails=2 hcmethod=",
+        " connectiontimeout=2 retry=5 disablereuse=On upgrade=websocket \\\n    hcinterval=1 hcfails=10 hcmethod=",
         check, "\n");
   }
   return text;
@@ -108,9 +112,12 @@ absl::StatusOr<std::string> ApacheFiles(const ProxiedBackend& backend) {
                       ConfigFileHeading(backend.name + ".proxy"),
                       "# Include this file in the <VirtualHost> that clients use.\n"
                       "ProxyPreserveHost On\n"
+                      "# Paths reach the application as the client has encoded them, and uploads may have any size.\n"
+                      "AllowEncodedSlashes NoDecode\n"
+                      "LimitRequestBody 0\n"
                       "RequestHeader set X-Forwarded-Proto expr=%{REQUEST_SCHEME}\n"
                       "ProxyPass / balancer://",
-                      backend.name, "/\n");
+                      backend.name, "/ nocanon\n");
 }
 
 }  // namespace

@@ -77,7 +77,9 @@ absl::StatusOr<ProxiedBackend> ProxiedBackendOf(const v1::ClusterDescription& de
 
 }  // namespace
 
-std::string ConfigFileHeading(const std::string& name) { return absl::StrCat("\n# File: jettyfleet/", name, "\n"); }
+std::string ConfigFileHeading(const std::string& name) {
+  return absl::StrCat(kConfigFileMarker, "jettyfleet/", name, "\n");
+}
 
 absl::Status CannotRender(const std::string& key, const std::string& reason) {
   return absl::InvalidArgumentError(absl::StrCat("key \"", key, "\": ", reason));

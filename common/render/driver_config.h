@@ -29,6 +29,9 @@ struct ProxiedBackend {
   std::vector<ProxiedServer> servers;
 };
 
+// In the printed configuration, a file's path follows this text.
+inline constexpr char kConfigFileMarker[] = "\n# File: ";
+
 // Returns the line that begins the file jettyfleet/`name` in the output.
 std::string ConfigFileHeading(const std::string& name);
 

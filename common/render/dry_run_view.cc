@@ -137,6 +137,7 @@ std::string RenderDryRun(const v1::DryRunDrillResponse& dry_run, bool colour) {
   }
   if (dry_run.has_estimate()) absl::StrAppend(&out, "  ", EstimateText(dry_run.estimate()), "\n");
   if (!dry_run.unseen_balancer().empty()) absl::StrAppend(&out, "  ", Harmless(dry_run.unseen_balancer()), "\n");
+  for (const std::string& line : dry_run.drain_warnings()) absl::StrAppend(&out, "  warning: ", Harmless(line), "\n");
   return out;
 }
 

@@ -146,6 +146,8 @@ std::string RenderRouteProgress(const v1::RouteProgress& progress, bool colour);
 // InvalidArgument: there is no such load balancer, they differ and none is named, a worker name cannot be told from a
 // node's, or sessions without affinity would be lost.
 absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& description, const std::string& host);
+// Returns the same without the comments on HAProxy's unit.
+absl::StatusOr<std::string> RenderHaproxyBackends(const v1::ClusterDescription& description, const std::string& host);
 
 // Schedules, their openings, and who was told.
 

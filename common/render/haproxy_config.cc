@@ -40,7 +40,8 @@ std::string Head() {
   return absl::StrCat(
       R"(# Rendered by `jettyfleet route render haproxy` from a cluster's description: change that, and render again.
 #
-# A reload discards run-time settings (drain, maint, weights) unless they were saved first. In `global`:
+# A reload discards run-time settings (drain, maint, weights) unless they were saved first. The option --out writes
+# complete files for that. To do it by hand, put this in `global`:
 #
 #     stats socket /run/haproxy/admin.sock mode 660 level admin
 #     server-state-file /var/lib/haproxy/server-state
@@ -143,7 +144,7 @@ std::string CredentialsNote(const v1::HealthDescription& health, const std::set<
         "    # drop-in of haproxy.service: EnvironmentFile=FILE\n    #     ",
         absl::StrJoin(variables, "='TEXT'\n    #     "),
         "='TEXT'\n"
-        "    # HAProxy does not encode TEXT. For a header, write % as %%. For the body, use the exact text to send.\n");
+        "    # HAProxy does not encode TEXT. For a header, write % as %%. For a body or query, use the exact text.\n");
   }
   return absl::StrCat("    # The password is not in the description. Write ", VariableOf(health),
                       "=TEXT to a file with mode 600, where TEXT is the output of\n"
@@ -162,7 +163,8 @@ std::string SendLines(const v1::HealthDescription& health) {
   const v1::HttpRequest request = HealthRequestOf(health);
   std::set<std::string> variables;
   std::string line =
-      absl::StrCat("    http-check send meth ", MethodOf(request), " uri ", Quoted(health.path()), " ver HTTP/1.1");
+      absl::StrCat("    http-check send meth ", MethodOf(request), " uri ",
+                   QuotedWithVariables(health.path(), VariableOf(health) + "_QUERY", &variables), " ver HTTP/1.1");
   for (const auto& [name, value] :
        HealthRequestHeaders(DefaultHealthAddress(health.port()), health.host(), HeadersOf(request))) {
     // HAProxy reads the value as a log format, in which a single '%' starts a variable.
@@ -180,7 +182,9 @@ std::string SendLines(const v1::HealthDescription& health) {
 
 std::string CheckLines(const Backend& backend) {
   const v1::HealthDescription& health = backend.resource.health();
-  std::string line = absl::StrCat("    default-server check inter 500ms fall 2 rise 2 weight ", kWeight);
+  // `inter` also limits the time in which a check has to connect, and a busy JVM needs longer for a TLS handshake.
+  const char* const intervals = health.tls() ? "inter 2s fastinter 500ms downinter 500ms" : "inter 500ms";
+  std::string line = absl::StrCat("    default-server check ", intervals, " fall 2 rise 2 weight ", kWeight);
   if (health.port() != backend.resource.ports(0)) absl::StrAppend(&line, " port ", health.port());
   for (const auto& [node, server] : backend.servers) {
     if (!IsName(AddressOf(backend.description, node))) continue;
@@ -252,6 +256,15 @@ std::string ServerLines(const Backend& backend) {
   return lines;
 }
 
+std::string ConnectionLines(const v1::LoadBalancerDescription& balancer) {
+  if (balancer.connections() == v1::LoadBalancerDescription::CONNECTIONS_PER_REQUEST) {
+    return absl::StrCat("    ", kConnectionPerRequest, "\n");
+  }
+  return "    # A request that reuses a connection to that node in those 3 s gets 504 after `timeout server`. To "
+         "prevent\n"
+         "    # that at the price of throughput, set `connections: per-request` in the description.\n";
+}
+
 absl::StatusOr<std::string> RenderBackend(const Backend& backend) {
   absl::StatusOr<std::string> affinity = AffinityLines(backend);
   if (!affinity.ok()) return affinity.status();
@@ -264,14 +277,15 @@ absl::StatusOr<std::string> RenderBackend(const Backend& backend) {
       "    # and undelivered requests on another node. A JVM pause does not cause a retry. Do not add\n"
       "    # a TCP user timeout to the servers: it breaks uploads that the application does not read at once.\n"
       "    ",
-      absl::StrJoin(kPowerCutSettings, "\n    "),
-      "\n"
+      absl::StrJoin(kPowerCutSettings, "\n    "), "\n", ConnectionLines(backend.balancer),
+      "    # A WebSocket may be silent for longer than a page may take.\n"
+      "    timeout tunnel 1h\n"
       "    load-server-state-from-file global\n",
       CheckLines(backend), *affinity, ServerLines(backend));
 }
 
 absl::StatusOr<std::string> RenderHost(const v1::ClusterDescription& description, const std::string& host) {
-  std::string text = Head();
+  std::string text;
   for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
     if (balancer.host() != host || balancer.check_port() != 0 || !balancer.driver().empty()) continue;
     const v1::ResourceDescription* const resource = ResourceNamed(description, balancer.resource());
@@ -288,7 +302,7 @@ absl::StatusOr<std::string> RenderHost(const v1::ClusterDescription& description
 
 }  // namespace
 
-absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& description, const std::string& host) {
+absl::StatusOr<std::string> RenderHaproxyBackends(const v1::ClusterDescription& description, const std::string& host) {
   std::set<std::string> hosts;
   for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
     if (balancer.check_port() == 0 && balancer.driver().empty()) hosts.insert(balancer.host());
@@ -315,6 +329,12 @@ absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& descript
     }
   }
   return first;
+}
+
+absl::StatusOr<std::string> RenderHaproxy(const v1::ClusterDescription& description, const std::string& host) {
+  const absl::StatusOr<std::string> backends = RenderHaproxyBackends(description, host);
+  if (!backends.ok()) return backends.status();
+  return Head() + *backends;
 }
 
 }  // namespace jettyfleet

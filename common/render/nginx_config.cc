@@ -15,7 +15,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr char kNginxHead[] = R"(# Rendered by `jettyfleet route render nginx` from a cluster's description.
-# Each line "File:" begins a file. Its path is relative to the folder of nginx.conf.
+# Each line "File:" begins a file. The option --out writes these files into the folder of nginx.conf.
 )";
 
 constexpr char kNginxProxySettings[] = R"(proxy_http_version 1.1;
@@ -25,6 +25,14 @@ proxy_next_upstream error timeout;
 proxy_next_upstream_tries 3;
 # An upload is passed on as it arrives, so that a drain sees it and waits for it.
 proxy_request_buffering off;
+# The application decides how large an upload may be. nginx's own limit would be 1 MB.
+client_max_body_size 0;
+# An event stream reaches its client at once, and a response may have headers as large as Jetty allows.
+proxy_buffering off;
+proxy_buffer_size 16k;
+proxy_buffers 8 16k;
+# nginx ends a request or WebSocket that is silent for proxy_read_timeout (60s), and drops request headers with '_' in
+# their name unless the server block has "underscores_in_headers on". It does not understand 103 Early Hints.
 proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
 proxy_set_header X-Forwarded-Proto $scheme;
 )";
@@ -143,14 +151,17 @@ std::string NginxLocationFile(const ProxiedBackend& backend) {
 absl::StatusOr<std::string> NginxFiles(const ProxiedBackend& backend) {
   std::string servers =
       absl::StrCat(ConfigFileHeading(backend.name + ".servers"),
-                   "# jettyfleet adds and removes the \"down\" parameter in this file, and changes nothing else.\n");
+                   "# jettyfleet adds and removes the \"down\" parameter in this file, and changes nothing else.\n"
+                   "# Without max_fails=0, one request for a broken page would take every server out for 10 s.\n"
+                   "# nginx has no health checks. A request to a node without power is delayed by 2 s, and one to\n"
+                   "# a frozen node by proxy_read_timeout, until that node is drained.\n");
   for (const ProxiedServer& server : backend.servers) {
     if (backend.affinity == v1::SessionsDescription::AFFINITY_COOKIE && !server.has_ip_address) {
       return CannotRender(
           "addresses." + server.node,
           "nginx needs the node's IP address to set a cookie for affinity; add it, or change sessions.affinity");
     }
-    absl::StrAppend(&servers, "server ", server.endpoint, "; # name=", server.name, "\n");
+    absl::StrAppend(&servers, "server ", server.endpoint, " max_fails=0; # name=", server.name, "\n");
   }
   return absl::StrCat(NginxHttpFile(backend), servers, NginxLocationFile(backend));
 }

@@ -102,8 +102,10 @@ Cell RebootCell(const v1::PlannedVisit& visit, v1::RebootPolicy policy) {
 }
 
 std::string UnseenText(const v1::PlanRolloutResponse& plan) {
-  if (plan.unseen_balancer().empty()) return NoDrainWarning(plan.spec());
-  return absl::StrCat(Harmless(plan.unseen_balancer()), "\n");
+  std::string text =
+      plan.unseen_balancer().empty() ? NoDrainWarning(plan.spec()) : Harmless(plan.unseen_balancer()) + "\n";
+  for (const std::string& line : plan.drain_warnings()) absl::StrAppend(&text, "warning: ", Harmless(line), "\n");
+  return text;
 }
 
 std::string EstimateLine(const v1::PlanRolloutResponse& plan) {

@@ -100,7 +100,10 @@ class RequestJudge {
   // PermissionDenied: not this, or not there. On the core's thread, as Strip.
   virtual absl::Status Judge(const Identity& who, absl::string_view method,
                              const google::protobuf::Message& request) = 0;
-  // Takes out of the answer what is about clusters that they may not look at. False: all of it is.
+  // Returns false if the secrets in the cluster's described requests have to be hidden from them.
+  virtual bool MaySeeSecrets(const Identity& who, const std::string& cluster) = 0;
+  // Takes out of the answer what is about clusters that they may not look at, and hides those secrets. False: all of it
+  // is about such clusters.
   virtual bool Strip(const Identity& who, google::protobuf::Message* answer) = 0;
   // PermissionDenied: the name in the archive store belongs to others. Any thread.
   virtual absl::Status MayPush(const Identity& who, const std::string& archive) = 0;

@@ -178,7 +178,9 @@ std::optional<std::string> ChangeDrain::UndoInheritedLease(const ServerRef& serv
 
 LbDrain ChangeDrain::BuildLbDrain(const ChangeTurn& turn) const {
   const std::string suffix = number_ == 1 ? "" : absl::StrCat("-", number_);
-  LbDrain drain{.node = node_, .purpose_prefix = absl::StrCat(turn.book.id, "/", node_, suffix)};
+  LbDrain drain{.node = node_,
+                .purpose_prefix = absl::StrCat(turn.book.id, "/", node_, suffix),
+                .may_be_last = limits_.with_consent};
   for (const ServerRef& server : ServersOf(turn.view, node_)) {
     LeasedServer leased{server, ServerLeaseId(turn.book.id + suffix, turn.view, server),
                         BalancerNameInActionIds(server, turn.view)};

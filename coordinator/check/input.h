@@ -39,6 +39,8 @@ struct TrafficLook {
   std::vector<WalkAnswer> sessions;
   // HAProxy counted these responses of each node meanwhile (verify/server_counters.h).
   std::map<std::string, uint32_t> counted = {};
+  // The nodes' agents saw these requests meanwhile (verify/arrival_counts.h).
+  std::map<std::string, uint32_t> arrivals = {};
 };
 
 struct CheckInput {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_split.h"
 #include "common/proto_time.h"
 #include "coordinator/check/backends.h"
+#include "coordinator/check/balancer_settings.h"
 #include "coordinator/check/check.h"
 #include "coordinator/check/haproxy_checks.h"
 #include "coordinator/fleet/facts.h"
@@ -144,7 +145,7 @@ Verdict Reach(const CheckInput& input) {
   Verdict verdict;
   verdict.passed = v1::ANSWER_YES;
   for (const TrafficLook& look : input.traffic) {
-    const v1::VerifyFinding finding = JudgeReach(look.question, look.reach, look.counted);
+    const v1::VerifyFinding finding = JudgeReach(look.question, look.reach, look.counted, look.arrivals);
     verdict.evidence.emplace_back(look.question.traffic.url(), finding.detail());
     verdict.passed = Both(verdict.passed, finding.passed());
   }
@@ -190,10 +191,12 @@ std::vector<Check> RoutingChecks() {
       UploadsCheck(),
       {"routing.reach", v1::SEVERITY_FATAL, "Clients reach every node",
        "test requests, sent as new clients through every load balancer until each node has answered. The node is "
-       "identified by a cookie or traffic.node_pattern, or else by the load balancer's counters",
+       "identified by a cookie or traffic.node_pattern, or else by the counters of the load balancer or of the node's "
+       "agent",
        "Clients may be unable to reach a node even though the cluster reports it as healthy.",
        "run 'jettyfleet route show' and 'jettyfleet verify'", Reach, nullptr},
       SavedStatesCheck(),
+      BalancerSettingsCheck(),
   };
 }
 

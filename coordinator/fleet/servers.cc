@@ -7,6 +7,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/harmful_settings.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 
@@ -97,6 +98,16 @@ std::string UnseenBalancer(const v1::ClusterDescription& description, const std:
     if (!blind_spot.empty()) return blind_spot;
   }
   return "";
+}
+
+std::vector<std::string> DrainWarnings(const ClusterView& view, const std::string& resource) {
+  std::set<std::string> lines;
+  for (const ServerRef& server : ServersFor(view, resource, /*node=*/"")) {
+    if (server.fact == nullptr || !server.fact->harmful_settings().contains(kWorkerShutdownTimeout)) continue;
+    const std::string& value = server.fact->harmful_settings().at(kWorkerShutdownTimeout);
+    lines.insert(absl::StrCat(server.host, ": ", DescribeHarmfulSetting(kWorkerShutdownTimeout, value).Line()));
+  }
+  return {lines.begin(), lines.end()};
 }
 
 std::string DescribedAddress(const ClusterView& view, const std::string& node) {

@@ -65,6 +65,9 @@ std::string AdviseToTakeOut(const ClusterView& view, const std::string& host);
 // Returns a line about what cannot be observed of the resource's load balancers, or "".
 std::string UnseenBalancer(const v1::ClusterDescription& description, const std::string& resource);
 
+// Returns a line for each load balancer of the resource on which a drain cuts other requests too.
+std::vector<std::string> DrainWarnings(const ClusterView& view, const std::string& resource);
+
 // In the description's order of load balancers, nodes by name; those of one node where `node` is given.
 std::vector<ServerRef> ServersOf(const ClusterView& view, const std::string& node = "");
 // Servers of one resource.

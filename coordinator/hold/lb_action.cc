@@ -15,6 +15,7 @@ v1::Action SetServerAction(const ServerChange& change) {
   set->set_ends_in_silence(change.ends_in_silence);
   set->set_until_checked(change.until_checked);
   set->set_closes_connections(change.closes_connections);
+  set->set_may_be_last(change.may_be_last);
   return action;
 }
 

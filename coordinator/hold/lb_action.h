@@ -25,6 +25,8 @@ struct ServerChange {
   bool until_checked = false;
   // If this is set on a change to maintenance, the load balancer also closes its open connections to the server.
   bool closes_connections = false;
+  // If this is set, the agent takes the server out even if no other one serves.
+  bool may_be_last = false;
 };
 
 v1::Action SetServerAction(const ServerChange& change);

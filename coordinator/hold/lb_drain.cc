@@ -160,7 +160,8 @@ ServerChange MakeLeasedServerChange(const LbDrain& drain, const LeasedServer& se
           .state = state,
           .lease_id = server.lease_id,
           .lease = drain.lease,
-          .ends_in_silence = drain.ends_with_coordinator};
+          .ends_in_silence = drain.ends_with_coordinator,
+          .may_be_last = drain.may_be_last};
 }
 
 std::string ServerPurpose(const LbDrain& drain, absl::string_view verb, const LeasedServer& server) {

@@ -40,6 +40,8 @@ struct LbDrain {
   absl::Duration lease;
   // If this is set, the load balancers' agents may return the servers to rotation as soon as they lose the coordinator.
   bool ends_with_coordinator = false;
+  // An operator has accepted that no other node may serve meanwhile.
+  bool may_be_last = false;
   // This optional check runs right before a server's state is changed, and the change is sent only if it returns Done.
   // `is_retry` is true if an earlier attempt got no answer.
   std::function<StepResult(const LeasedServer& server, bool is_retry)> check_before_change;

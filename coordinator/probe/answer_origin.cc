@@ -6,6 +6,7 @@
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 
 namespace jettyfleet {
 namespace {
@@ -63,8 +64,13 @@ std::string AnsweringNode(const TrafficSettings& settings, const Answerers& answ
     const std::string pair = cookie.substr(0, cookie.find(';'));
     const std::size_t equals = pair.find('=');
     if (equals == std::string::npos) continue;
-    const auto found = answerers.node_of_server.find(pair.substr(equals + 1));
-    if (found != answerers.node_of_server.end()) return found->second;
+    const std::string value = pair.substr(equals + 1);
+    // Apache writes a dot before the member's route.
+    for (const std::string& name : {value, std::string(absl::StripPrefix(value, "."))}) {
+      const auto found = answerers.node_of_server.find(name);
+      if (found != answerers.node_of_server.end()) return found->second;
+      if (answerers.nodes.contains(name)) return name;
+    }
   }
   return "";
 }

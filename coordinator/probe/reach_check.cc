@@ -71,6 +71,13 @@ NewClientResult SendAsNewClient(const Answerers& answerers, SteadyClock::time_po
   return result;
 }
 
+// An agent notes requests to a tenth of a second, and takes those that repeat at one interval for health checks. Every
+// second round therefore lasts twice as long as the others.
+void PauseAfterRound(uint32_t round, absl::Duration took) {
+  constexpr absl::Duration kShortestRound = absl::Milliseconds(110);
+  absl::SleepFor(std::min(std::max(took, kShortestRound) * (round % 2 + 1) - took, absl::Seconds(2)));
+}
+
 bool AllHaveAnswered(const ReachQuestion& question, const ReachAnswer& so_far) {
   return std::all_of(question.nodes.begin(), question.nodes.end(),
                      [&so_far](const std::string& node) { return so_far.by_node.contains(node); });
@@ -143,6 +150,7 @@ ReachAnswer AskUntilAllAnswer(const ReachQuestion& question, const std::atomic<b
   WaitingClient client(io, *std::move(settings));
   const uint32_t most = kMostRequestsPerNode * static_cast<uint32_t>(std::max<std::size_t>(question.nodes.size(), 1));
   uint32_t clients = 0;
+  absl::Time round_began = absl::Now();
   while (!stop && clients < most && SteadyClock::now() < end && !AllHaveAnswered(question, result)) {
     const auto [answer, node, requests] = SendAsNewClient(answerers, end, &client);
     ++clients;
@@ -162,6 +170,9 @@ ReachAnswer AskUntilAllAnswer(const ReachQuestion& question, const std::atomic<b
       result.redirected = RedirectWords(answer);
     } else if (node.empty()) {
       ++result.nameless;
+      if (!question.is_counted_by_nodes || result.nameless % question.nodes.size() != 0) continue;
+      PauseAfterRound(result.nameless / question.nodes.size(), absl::Now() - round_began);
+      round_began = absl::Now();
     } else {
       ++result.by_node[node];
     }

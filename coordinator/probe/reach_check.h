@@ -64,6 +64,8 @@ struct ReachQuestion {
   std::string balance;
   // By their own word, the load balancers send clients to every one of the nodes.
   bool all_in_service = false;
+  // If no response names its node, the requests are spaced so that the nodes' agents can count them.
+  bool is_counted_by_nodes = false;
 };
 
 struct ReachAnswer {

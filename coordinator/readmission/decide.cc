@@ -7,6 +7,7 @@
 #include "coordinator/readmission/held_back.h"
 #include "coordinator/readmission/installations.h"
 #include "coordinator/readmission/quarantine.h"
+#include "coordinator/readmission/returned_balancers.h"
 
 namespace jettyfleet {
 
@@ -18,6 +19,7 @@ HoldDecision DecideHolds(HoldState state, const ClusterView& view, const std::st
   AdvanceQuarantines(&context);
   AdvanceAddressBans(&context);
   AdvanceReturns(&context);
+  DrainOnReturnedBalancers(&context);
   return context.Take();
 }
 

@@ -40,7 +40,9 @@ class FleetService final : public DeskService<v1::FleetService> {
   Reactor* Plan(Context* context, const v1::PlanRequest* request, v1::PlanResponse* response) override {
     return Unary(context, "Plan", request, response, [=, this](const Call& call) {
       desks_.schedules.Judge(request->description(), [=, this](const std::string& path, const std::string& problem) {
-        if (problem.empty()) return desks_.applies.Plan(*request, response, call.finish);
+        const bool shows_secrets = gate_.judge() == nullptr ||
+                                   gate_.judge()->MaySeeSecrets(call.caller.identity, request->description().cluster());
+        if (problem.empty()) return desks_.applies.Plan(*request, shows_secrets, response, call.finish);
         response->set_cluster(request->description().cluster());
         response->set_refused(problem);
         response->set_refused_path(path);

@@ -10,6 +10,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/fleet/serving.h"
+#include "coordinator/verify/arrival_counts.h"
 #include "coordinator/verify/judge.h"
 
 namespace jettyfleet {
@@ -67,6 +68,7 @@ std::vector<ReachQuestion> ReachQuestions(const ClusterView& view) {
   ReachQuestion question;
   question.traffic = WithUrlLogin(traffic, view.url_logins);
   question.all_in_service = true;
+  question.is_counted_by_nodes = CountsOnNodes(view);
   for (const v1::ResourceDescription& resource : view.description.resources()) {
     const std::set<std::string> running = StartedOn(dc->report.cluster(), resource);
     for (const v1::LoadBalancerDescription& balancer : view.description.load_balancers()) {
@@ -135,9 +137,9 @@ v1::VerifyFinding JudgeReach(const ReachQuestion& question, const ReachAnswer& a
                               counts.empty() ? "" : "; answered: ", counts));
 }
 
-v1::VerifyFinding JudgeReach(ReachQuestion question, ReachAnswer answer,
-                             const std::map<std::string, uint32_t>& counted) {
-  if (counted.empty()) return JudgeReach(question, answer);
+v1::VerifyFinding JudgeReach(ReachQuestion question, ReachAnswer answer, const std::map<std::string, uint32_t>& counted,
+                             const std::map<std::string, uint32_t>& arrivals) {
+  if (counted.empty()) return arrivals.empty() ? JudgeReach(question, answer) : JudgeArrivals(answer, arrivals);
   // The other nodes have servers only for other applications.
   std::erase_if(question.nodes, [&counted](const std::string& node) { return !counted.contains(node); });
   answer.nameless = 0;

@@ -19,9 +19,10 @@ std::vector<ReachQuestion> ReachQuestions(const ClusterView& view);
 
 v1::VerifyFinding JudgeReach(const ReachQuestion& question, const ReachAnswer& answer);
 
-// Judges by `counted`, the result of CountResponses (server_counters.h), unless that is empty.
-v1::VerifyFinding JudgeReach(ReachQuestion question, ReachAnswer answer,
-                             const std::map<std::string, uint32_t>& counted);
+// Judges by `counted`, the result of CountResponses (server_counters.h), or else by `arrivals`, that of CountArrivals
+// (arrival_counts.h), unless both are empty.
+v1::VerifyFinding JudgeReach(ReachQuestion question, ReachAnswer answer, const std::map<std::string, uint32_t>& counted,
+                             const std::map<std::string, uint32_t>& arrivals = {});
 
 }  // namespace jettyfleet
 

@@ -7,9 +7,12 @@ from __future__ import annotations
 
 import json
 import os
+import re
+import sys
 import time
 
 import driver_files
+import nginx_includes
 import nginx_master
 import nginx_servers
 from driver_command import DriverError, status_line
@@ -52,7 +55,6 @@ class Upstream:
 
     def search(self, masters: list[Master]) -> Master:
         """Returns the master whose configuration on disk includes the file."""
-        import nginx_includes
         if not masters:
             raise DriverError("nginx is not running on this host with a master process owned by root; start it")
         configurations = {master: master.configuration() for master in masters}
@@ -68,6 +70,12 @@ class Upstream:
         master, self._chain = chains.popitem()
         self._configuration = configurations[master]
         return master
+
+    def shutdown_timeout(self, master: Master) -> str | None:
+        """Returns how long after a reload nginx cuts the requests in progress, or None if it lets them finish."""
+        directives = f"{master.command_line_directives()}\n{nginx_includes.main_context(self._configuration)}"
+        found = re.search(r"""(?<![^\s;])worker_shutdown_timeout\s+["']?([\w ]{1,32}?)["']?\s*;""", directives)
+        return found[1].replace(" ", "") if found and re.search("[1-9]", found[1]) else None
 
     def loaded(self, master: Master, may_record: bool) -> str:
         """Returns the text of the file as the master's workers have it."""
@@ -98,26 +106,29 @@ def _lock(seconds: float) -> driver_files.Lock:
 
 
 def status(backend: str) -> list[str]:
-    def observe(lock_seconds: float) -> tuple[Master, list[nginx_servers.Server]]:
+    def observe(lock_seconds: float) -> tuple[Upstream, Master, list[nginx_servers.Server]]:
         with _lock(lock_seconds) as lock:
             upstream = Upstream(backend)
             master = upstream.find_master()
-            return master, nginx_servers.parse(upstream.loaded(master, lock.held), upstream.path)
+            return upstream, master, nginx_servers.parse(upstream.loaded(master, lock.held), upstream.path)
 
     try:
-        master, servers = observe(0)
+        upstream, master, servers = observe(0)
     except DriverError:
         # A change or a reload may have been under way.
         time.sleep(0.2)
-        master, servers = observe(3)
+        upstream, master, servers = observe(3)
     sockets = Sockets([server.host for server in servers], {worker.uid for worker in master.workers.values()})
+    shutdown_timeout = upstream.shutdown_timeout(master)
     lines = []
     for server in servers:
         connections = sockets.connected_to(server.host, server.port)
         lines.append(status_line(
             server.name, "maint" if server.down else "ready", address=ip_address(server.host), port=server.port,
             connections=None if connections is None else len(connections), backup="yes" if server.backup else None,
-            source="local"))
+            source="local", worker_shutdown_timeout=shutdown_timeout,
+            # nginx counts no failures in an upstream with a single server.
+            max_fails=server.max_fails if server.max_fails and len(servers) > 1 else None))
     return lines
 
 
@@ -167,3 +178,6 @@ def set_state(backend: str, name: str, state: str) -> None:
                     master.request_reload()
             raise
         upstream.record(master, text)
+        if timeout := upstream.shutdown_timeout(master):
+            print(f"nginx has worker_shutdown_timeout {timeout}, so this reload cuts longer requests to all of its "
+                  "sites", file=sys.stderr)

@@ -1,4 +1,4 @@
-"""Follows the includes of nginx's configuration to an upstream's file of servers."""
+"""Follows the includes of nginx's configuration to an upstream's file of servers, or to a main directive."""
 from __future__ import annotations
 
 import glob
@@ -11,6 +11,25 @@ from driver_command import DriverError
 MAX_FILES = 20000
 STRING_OR_COMMENT = re.compile(r"""("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|(?<![^\s;{}])#.*""")
 INCLUDE = re.compile(r"""(?<![^\s;{}])include\s+["']?([^;"'\n]+?)["']?\s*;""")
+INNERMOST_BLOCK = re.compile(r"\{[^{}]*\}")
+
+
+def main_context(configuration: str) -> str:
+    """Returns the directives outside all blocks, with those of the files that are included there."""
+    folder = glob.escape(os.path.dirname(configuration))
+    paths, directives = [configuration], ""
+    for path in paths:
+        try:
+            text = STRING_OR_COMMENT.sub(lambda found: re.sub("[{}]", "", found[1] or ""), driver_files.read(path))
+        except (OSError, DriverError):
+            continue  # The other files may still have the directive.
+        blocks = 1
+        while blocks:
+            text, blocks = INNERMOST_BLOCK.subn(";", text)
+        directives += text + "\n"
+        included = {found for pattern in INCLUDE.findall(text) for found in glob.glob(os.path.join(folder, pattern))}
+        paths += sorted(included.difference(paths))[:MAX_FILES - len(paths)]
+    return directives
 
 
 def chain(configuration: str, backend: str, servers: str) -> list[str]:

@@ -47,6 +47,9 @@ class Master:
                             self._option("p") or built.get("prefix", "/usr/local/nginx"),
                             path or built.get("conf-path", "conf/nginx.conf"))
 
+    def command_line_directives(self) -> str:
+        return self._option("g")
+
     def request_reload(self) -> None:
         import signal
         os.kill(self.process.pid, signal.SIGHUP)

@@ -19,6 +19,8 @@ class Server:
         self.name = name[1] if name else self.host
         self.down = "down" in self._parameters.split()
         self.backup = "backup" in self._parameters.split()
+        max_fails = re.search(r"\smax_fails=(\d+)", self._parameters)
+        self.max_fails = int(max_fails[1]) if max_fails else 1
 
     def toggled(self) -> str:
         comment = self._comment.replace(MARK, "")

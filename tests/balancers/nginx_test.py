@@ -53,8 +53,21 @@ class NginxTest(DriverTest):
 
     def test_status(self):
         self.assertEqual(self.call("status jetty"),
-                         "127.0.0.2 ready address=127.0.0.2 port=80 connections=0 backup=yes source=local\n"
-                         "b ready address=::1 port=28181 connections=1 source=local\n")
+                         "127.0.0.2 ready address=127.0.0.2 port=80 connections=0 backup=yes source=local max_fails=1\n"
+                         "b ready address=::1 port=28181 connections=1 source=local max_fails=1\n")
+
+    def test_status_names_harmful_settings(self):
+        self.file.write_bytes(b"server a max_fails=0;\nserver b max_fails=3;\n")
+        main = self.root / "nginx.conf"
+        for text, expected in (("# worker_shutdown_timeout 1s;", ""), ("worker_shutdown_timeout 0;", ""),
+                               ("http { a { worker_shutdown_timeout 1s; } }", ""),
+                               ("include main.d;", " worker_shutdown_timeout=1m30s")):
+            (self.root / "main.d").write_text('env "}"; worker_shutdown_timeout "1m 30s";')
+            main.write_text(f"{text}\nhttp {{ include *.site; }}")
+            time.sleep(0.03)
+            self.reload()
+            endings = [line.split("source=local")[1] for line in self.call("status jetty").splitlines()]
+            self.assertEqual(endings, [expected, expected + " max_fails=3"], text)
 
     def test_a_round_trip_reloads_twice_and_preserves_the_file(self):
         self.call("set jetty b drain")

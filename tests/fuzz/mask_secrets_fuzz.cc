@@ -4,7 +4,7 @@
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/secrets/mask_secrets.h"
 #include "tests/fuzz/demand.h"
 
 namespace jettyfleet {

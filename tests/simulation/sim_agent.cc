@@ -610,6 +610,9 @@ Result SimAgent::SetServer(const v1::Action& action) {
   if (held != backend->leases().end() && held->second.id != set.lease_id()) {
     return Make(Result::OUTCOME_REFUSED, absl::StrCat(name, " is held by another lease: ", held->second.id));
   }
+  if (set.state() != v1::LbServerFact::ADMIN_STATE_READY && !set.may_be_last() && backend->IsLastServer(set.server())) {
+    return Make(Result::OUTCOME_REFUSED, absl::StrCat(name, " is the last ready server that is not down"));
+  }
   end_in_silence_.erase(name);
   if (set.ends_in_silence() && DriverOf(set.backend()).empty()) end_in_silence_.insert(name);
   Result result = Make(Result::OUTCOME_DONE);

@@ -49,6 +49,8 @@ class SimBackend {
 
   // Returns true if the balancer sends clients to the server. A node that joined the cluster later has no server.
   virtual bool InRotation(const std::string& server) const = 0;
+  // Returns true if the agent sees that the server is the only one of several that gets clients.
+  virtual bool IsLastServer(const std::string& /*server*/) const { return false; }
   // Returns true unless jettyfleet keeps clients from the server.
   virtual bool IsReady(const std::string& server) const = 0;
   // Returns true if the server is up only because of a check from before it was made ready.

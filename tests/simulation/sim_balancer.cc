@@ -224,6 +224,11 @@ bool SimBalancer::InRotation(const std::string& name) const {
          IsUp(server->second);
 }
 
+bool SimBalancer::IsLastServer(const std::string& name) const {
+  const auto serves_instead = [&](const auto& other) { return other.first != name && InRotation(other.first); };
+  return servers_.size() > 1 && InRotation(name) && std::none_of(servers_.begin(), servers_.end(), serves_instead);
+}
+
 bool SimBalancer::IsReady(const std::string& name) const {
   const auto server = servers_.find(name);
   return server == servers_.end() || server->second.state == v1::LbServerFact::ADMIN_STATE_READY;

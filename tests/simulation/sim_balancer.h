@@ -60,6 +60,7 @@ class SimBalancer final : public SimBackend {
   void ReleaseOther(const std::string& server, const std::string& operation_id);
 
   bool InRotation(const std::string& server) const override;
+  bool IsLastServer(const std::string& server) const override;
   bool IsReady(const std::string& server) const override;
   bool IsTrustedUnchecked(const std::string& server) const override;
   // What sessions that maint has ended had been given to end by themselves, at the least.

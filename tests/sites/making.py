@@ -95,7 +95,8 @@ def put_balancer(lab: Lab, site: Site) -> None:
         lab.must("lb-01", "sh", "-c", line)
     if site.balancer.driver:
         lab.must("lb-01", "systemctl", "stop", "haproxy")
-        web_servers.start(lab, site.balancer.driver, site.balancer.files, 80)
+        web_servers.write_own_files(lab, site.balancer.driver, site.balancer.files)
+        web_servers.start(lab, site.balancer.driver, 80)
     else:
         lab.write("lb-01", "/etc/haproxy/haproxy.cfg", haproxy_file(site))
         lab.must("lb-01", "haproxy", "-c", "-q", "-f", "/etc/haproxy/haproxy.cfg")

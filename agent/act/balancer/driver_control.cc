@@ -11,6 +11,7 @@ Task<absl::Status> DriverControl::ListServers() {
   if (servers_.has_value()) co_return absl::OkStatus();
   absl::StatusOr<std::vector<std::string>> command = DriverCommand(tools_.drivers(), backend_, "status");
   if (!command.ok()) co_return command.status();
+  lists_every_server_ = command->front() == absl::StrCat(tools_.drivers().shipped, "/", DriverOf(backend_));
   const CommandResult result = co_await tools_.Run(*std::move(command));
   absl::StatusOr<std::vector<v1::LbServerFact>> servers = ParseDriverStatus(backend_, result);
   if (!servers.ok()) co_return servers.status();
@@ -25,33 +26,33 @@ Task<absl::StatusOr<LbServerState>> DriverControl::Read() {
     if (fact.server() != server_) continue;
     LbServerState state;
     state.admin = fact.admin_state();
+    state.is_up = fact.is_down() != v1::ANSWER_YES;
     co_return state;
   }
-  // A shell pipeline that has failed often prints nothing and exits with 0. That must not end a lease.
-  co_return absl::Status(servers_->empty() ? absl::StatusCode::kUnavailable : absl::StatusCode::kNotFound,
+  co_return absl::Status(lists_every_server_ ? absl::StatusCode::kNotFound : absl::StatusCode::kUnavailable,
                          ServerNotListed(backend_, server_, *servers_));
 }
 
-Task<absl::Status> DriverControl::CheckMayTakeOut() {
+Task<absl::Status> DriverControl::CheckMayTakeOut(bool may_be_last) {
   const absl::StatusOr<LbServerState> own = co_await Read();
   if (!own.ok() || own->admin != v1::LbServerFact::ADMIN_STATE_READY) co_return own.status();
   // The only server of a backend is taken out with an operator's consent, which the coordinator has checked.
-  if (servers_->size() == 1) co_return absl::OkStatus();
+  if (may_be_last || servers_->size() == 1) co_return absl::OkStatus();
   for (const v1::LbServerFact& other : *servers_) {
-    if (other.server() != server_ && other.admin_state() == v1::LbServerFact::ADMIN_STATE_READY)
-      co_return absl::OkStatus();
+    if (other.server() == server_ || other.admin_state() != v1::LbServerFact::ADMIN_STATE_READY) continue;
+    // A server that is down itself may be taken out for its repair.
+    if (other.is_down() != v1::ANSWER_YES || !own->is_up) co_return absl::OkStatus();
   }
-  co_return absl::FailedPreconditionError(absl::StrCat(
-      server_, " is the last ready server of ", WithoutDriver(backend_), "; return another one to service first"));
+  co_return LastServerError(WithoutDriver(backend_), server_);
 }
 
 Task<absl::Status> DriverControl::RunSet(AdminState state) {
-  absl::StatusOr<std::vector<std::string>> command = DriverCommand(tools_.drivers(), backend_, "set");
+  absl::StatusOr<std::vector<std::string>> command = DriverCommand(tools_.drivers(), backend_, "set", server_);
   if (!command.ok()) co_return command.status();
-  command->push_back(server_);
   command->push_back(AdminWord(state));
   servers_.reset();
   const CommandResult result = co_await tools_.Run(*std::move(command));
+  if (result.Worked()) warning_ = LastErrorLine(result);
   co_return CheckDriverResult(backend_, result);
 }
 

@@ -19,7 +19,8 @@ class DriverControl final : public ServerControl {
   Task<absl::StatusOr<LbServerState>> Read() override;
   Task<absl::Status> Set(AdminState state) override;
   Task<absl::Status> WithdrawPendingChange() override { return RunSet(v1::LbServerFact::ADMIN_STATE_READY); }
-  Task<absl::Status> CheckMayTakeOut() override;
+  Task<absl::Status> CheckMayTakeOut(bool may_be_last) override;
+  std::string Warning() const override { return warning_; }
 
  private:
   // Fills `servers_`, unless an earlier call has done so since the last change. A driver may take seconds.
@@ -30,6 +31,9 @@ class DriverControl final : public ServerControl {
   const std::string backend_;
   const std::string server_;
   std::optional<std::vector<v1::LbServerFact>> servers_;
+  // A site's own driver may leave a server out because one call of an API has failed. That must not end a lease.
+  bool lists_every_server_ = false;
+  std::string warning_;
 };
 
 }  // namespace jettyfleet

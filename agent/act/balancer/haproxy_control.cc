@@ -18,7 +18,16 @@ Task<absl::Status> CheckHaproxyIsOneProcess(Tools& tools) {
   co_return info.ok() ? CheckOneProcess(*info) : info.status();
 }
 
-Task<absl::Status> HaproxyControl::CheckMayTakeOut() { return CheckHaproxyIsOneProcess(tools_); }
+Task<absl::Status> HaproxyControl::CheckMayTakeOut(bool may_be_last) {
+  const absl::Status processes = co_await CheckHaproxyIsOneProcess(tools_);
+  if (!processes.ok() || may_be_last) co_return processes;
+  const absl::StatusOr<LbServerState> own = co_await Read();
+  if (!own.ok()) co_return own.status();
+  const bool serves = own->admin == v1::LbServerFact::ADMIN_STATE_READY && own->is_up;
+  // The only server of a backend is taken out with an operator's consent, which the coordinator has checked.
+  if (serves && own->has_others && !own->others_serve) co_return LastServerError(backend_, server_);
+  co_return absl::OkStatus();
+}
 
 Task<absl::StatusOr<LbServerState>> HaproxyControl::Read() {
   const absl::StatusOr<std::string> answer = co_await tools_.AskHaproxy(absl::StrCat("show servers state ", backend_));

@@ -16,7 +16,7 @@ class HaproxyControl final : public ServerControl {
 
   Task<absl::StatusOr<LbServerState>> Read() override;
   Task<absl::Status> Set(AdminState state) override;
-  Task<absl::Status> CheckMayTakeOut() override;
+  Task<absl::Status> CheckMayTakeOut(bool may_be_last) override;
   bool HasDrainState() const override { return true; }
   Task<bool> AwaitCheck(AdminState state) override;
   Task<absl::Status> CloseConnections() override;

@@ -197,7 +197,7 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
     co_return ready;
   }
   const std::unique_ptr<ServerControl> control = ControlOf(tools, act.backend(), act.server());
-  const absl::Status allowed = co_await control->CheckMayTakeOut();
+  const absl::Status allowed = co_await control->CheckMayTakeOut(act.may_be_last());
   if (!allowed.ok()) co_return Refused(allowed);
   const absl::StatusOr<LbServerState> state = co_await control->Read();
   if (!state.ok()) co_return Refused(state.status());
@@ -228,6 +228,7 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
     if (!closed.ok()) co_return ResultOf(closed);
   }
   v1::ActionResult done = DoneUntil(end);
+  done.set_message(control->Warning());
   if (act.until_checked() && act.state() == v1::LbServerFact::ADMIN_STATE_DRAIN) {
     done.set_until_checked(co_await control->AwaitCheck(act.state()));
   }

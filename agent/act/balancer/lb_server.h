@@ -24,9 +24,9 @@ Task<v1::ActionResult> SetLbServer(Tools& tools, LeaseStore& leases, UndoCommand
                                    std::string operation_id, v1::SetLbServer act);
 
 // The undo: ready, then the timer and the record go. Writes nothing. DONE too where the server is ready or gone from
-// HAProxy's configuration. REFUSED, with the lease gone, where somebody else has put the server into a state that this
-// lease never asked for: that is theirs. FAILED (HAProxy down, for one): the lease stays, and its timer tries again.
-// `until_checked`: as SetLbServer has it.
+// the load balancer's configuration. REFUSED, with the lease gone, where somebody else has put the server into a state
+// that this lease never asked for: that is theirs. FAILED (HAProxy down, for one): the lease stays, and its timer tries
+// again. `until_checked`: as SetLbServer has it.
 Task<v1::ActionResult> UndoServerLease(Tools& tools, LeaseStore& leases, v1::LeaseRecord record,
                                        bool until_checked = false);
 

@@ -27,8 +27,10 @@ class ServerControl {
   virtual Task<absl::Status> Set(AdminState state) = 0;
   // Withdraws a change that the load balancer has stored but does not show, because it is down or has not loaded it.
   virtual Task<absl::Status> WithdrawPendingChange() { co_return absl::OkStatus(); }
-  // Returns an error if it is not safe to take the server out now.
-  virtual Task<absl::Status> CheckMayTakeOut() { co_return absl::OkStatus(); }
+  // Returns an error if it is not safe to take the server out now. `may_be_last` is as in SetLbServer.
+  virtual Task<absl::Status> CheckMayTakeOut(bool /*may_be_last*/) { co_return absl::OkStatus(); }
+  // Returns what the load balancer had to say about the last change, although it has succeeded.
+  virtual std::string Warning() const { return ""; }
   // Returns false if a request for drain may put the server into maint.
   virtual bool HasDrainState() const { return false; }
   // Makes the load balancer wait for its next health check (SetLbServer.until_checked). Returns false if it does not.
@@ -40,6 +42,8 @@ class ServerControl {
 
 // The name of the backend decides which kind of load balancer the server belongs to.
 std::unique_ptr<ServerControl> ControlOf(Tools& tools, const std::string& backend, const std::string& server);
+
+absl::Status LastServerError(const std::string& backend, const std::string& server);
 
 bool IsHaproxyBackend(const std::string& backend);
 

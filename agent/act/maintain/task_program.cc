@@ -4,8 +4,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "agent/guarded/trusted_program.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "common/maintenance/task_name.h"
+#include "common/secrets/mask_secrets.h"
 #include "common/text.h"
 
 namespace jettyfleet {

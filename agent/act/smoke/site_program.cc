@@ -16,10 +16,10 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "agent/act/maintain/task_program.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "agent/valid_text.h"
 #include "common/file.h"
 #include "common/proto_time.h"
+#include "common/secrets/mask_secrets.h"
 #include "common/text.h"
 
 namespace jettyfleet {

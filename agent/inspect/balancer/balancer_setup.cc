@@ -13,6 +13,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
 #include "agent/haproxy/configuration.h"
+#include "agent/keepalived/virtual_servers.h"
 #include "common/file.h"
 
 namespace jettyfleet {
@@ -90,6 +91,9 @@ v1::BalancerSetupFact ReadBalancerSetup(const UnitState& unit) {
   v1::BalancerSetupFact setup;
   setup.set_error(unit.facts.error());
   for (const std::string& path : UncheckedAtReload(unit)) setup.add_unchecked_at_reload(path);
+  for (const std::string& name : FindHashingWithoutFallback(kKeepalivedConfiguration)) {
+    setup.add_hashing_without_fallback(name);
+  }
   std::set<std::string> programs;
   for (const v1::FileFact& drop_in : unit.facts.drop_ins()) {
     if (setup.drop_ins_size() >= kMostFiles) break;

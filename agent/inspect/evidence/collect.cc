@@ -17,7 +17,6 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "agent/inspect/jetty/jetty_facts.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "agent/inspect/unit/java_process.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "agent/json_file.h"
@@ -25,6 +24,7 @@
 #include "common/file.h"
 #include "common/proto_time.h"
 #include "common/run_command.h"
+#include "common/secrets/mask_secrets.h"
 #include "proto/agent_state.pb.h"
 
 namespace jettyfleet {

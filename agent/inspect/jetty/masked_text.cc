@@ -1,3 +1,5 @@
+#include "agent/inspect/jetty/masked_text.h"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 
@@ -11,8 +13,8 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "agent/inspect/jetty/mask_secrets.h"
 #include "common/archive/archive_content.h"
+#include "common/secrets/mask_secrets.h"
 #include "common/text.h"
 #include "common/unique_fd.h"
 

@@ -13,7 +13,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

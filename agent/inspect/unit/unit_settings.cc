@@ -1,5 +1,3 @@
-#include "agent/inspect/unit/unit_reader.h"
-
 #include <algorithm>
 #include <cstddef>
 #include <set>
@@ -11,7 +9,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/strip.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "agent/inspect/unit/unit_reader.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -11,6 +11,7 @@
 #include "absl/strings/str_split.h"
 #include "common/description/label.h"
 #include "common/text.h"
+#include "coordinator/access/hidden_secrets.h"
 #include "coordinator/fleet/quarantine.h"
 #include "coordinator/rolling/model/archive_place.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -221,7 +222,18 @@ absl::Status AccessJudge::MayRemove(const Identity& who, const v1::ArchiveEntry&
                              " (who pushed it) or a user who may deploy the archive on every cluster"));
 }
 
+// Whoever may apply a description has to be able to read it back.
+bool AccessJudge::MaySeeSecrets(const Identity& who, const std::string& cluster) {
+  if (who.role != Role::kOperator) return false;
+  if (!file_.Narrows(who)) return true;
+  const v1::ClusterDescription labels = LabelsOf(cluster);
+  return file_.May(who, {Right::kAdminister, cluster.empty() ? nullptr : &labels, {}});
+}
+
 bool AccessJudge::Strip(const Identity& who, Message* answer) {
+  if (!MaySeeSecrets(who, "")) {
+    HideSecretsIn(answer, [&](const std::string& cluster) { return MaySeeSecrets(who, cluster); });
+  }
   std::map<std::string, bool> may_look;
   return !file_.Narrows(who) || StripPart(who, answer, &may_look);
 }

@@ -46,6 +46,8 @@ class AccessJudge final : public RequestJudge {
 
   absl::Status Judge(const Identity& who, absl::string_view method, const google::protobuf::Message& request) override;
   bool Strip(const Identity& who, google::protobuf::Message* answer) override;
+  // An empty `cluster` stands for all of them.
+  bool MaySeeSecrets(const Identity& who, const std::string& cluster) override;
   absl::Status MayPush(const Identity& who, const std::string& archive) override;
   // Only who has pushed a version, or may deploy it everywhere, may remove it. Any thread.
   absl::Status MayRemove(const Identity& who, const v1::ArchiveEntry& entry);

@@ -47,6 +47,18 @@ bool Agents::ObserveBalancer(const std::string& cluster, const std::string& name
   return true;
 }
 
+bool Agents::ObserveArrivals(const ClusterView& view, absl::Time since) {
+  bool waiting = false;
+  for (const auto& [node, host] : view.nodes) {
+    if (!host.connected || !host.reports_arrivals || host.fresh.arrivals >= since) continue;
+    waiting = true;
+    v1::Observe observe;
+    observe.set_arrivals(true);
+    Observe(view.cluster, node, observe);
+  }
+  return waiting;
+}
+
 void FreshLook::Wait(const std::string& cluster, absl::Time since, Done done) {
   // The clock may have been set back meanwhile.
   since = std::min(since, clock_.WallNow());

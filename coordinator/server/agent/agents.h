@@ -48,6 +48,8 @@ class Agents {
   // and again: a question is dropped where one under way covers it, and what that one brings is older.
   bool ObserveNodes(const ClusterView& view, absl::Time since);
   bool ObserveBalancer(const std::string& cluster, const std::string& name, const HostView& host, absl::Time since);
+  // This asks the nodes in the same way for the requests that have reached them.
+  bool ObserveArrivals(const ClusterView& view, absl::Time since);
 };
 
 // Has hosts look again before an answer is given, so that it rests on nothing older than the question.

@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "common/text.h"
+#include "coordinator/access/hidden_secrets.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/server_owner.h"
 #include "coordinator/journal/records.h"
@@ -122,6 +123,11 @@ void ApplyDesk::ForgetPlannedServers(const std::string& cluster) {
 void ApplyDesk::Apply(const v1::ApplyRequest& request, const std::string& who, std::shared_ptr<ProgressStream> stream) {
   v1::ClusterDescription description = request.description();
   if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return stream->Close(valid);
+  if (HasHiddenSecret(description)) {
+    return stream->Close(absl::InvalidArgumentError(
+        "description: a request has *** in place of a secret, as 'describe' shows it to those who may not apply it; "
+        "write ${secret} and set 'credentials', or run 'describe' yourself"));
+  }
   if (const absl::Status owned = CheckOwnsServers(registry_, description); !owned.ok()) return stream->Close(owned);
   if (registry_.Find(description.cluster()) == nullptr || Prepare(&description).ok()) {
     return CheckNamesAndStart(request, who, std::move(stream));
@@ -166,9 +172,15 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
   ChangeDesk::Order order;
   order.book = {NewOperationId("a", now), cluster, who, request.why()};
   order.began = ApplyBeganRecords(HeadOf(order.book, now), description, request.allow_disruption());
-  order.accept = [this, description, logins = *logins] { return Store(description, logins); };
+  const auto left_servers = std::make_shared<LeftServers>(*registry_.Find(cluster), description);
+  order.accept = [this, description, logins = *logins, left_servers, id = order.book.id, stream] {
+    if (absl::Status stored = Store(description, logins); !stored.ok()) return stored;
+    // Before this, a quarantine would take the servers out again.
+    left_servers->ReturnToService(agents_, id, [stream](const v1::ApplyProgress& line) { stream->Write(line); });
+    return absl::OkStatus();
+  };
   auto run = std::make_unique<ApplyRun>(ApplyOrder{description, request.allow_disruption()});
-  const absl::Status begun = Begin(std::move(order), std::move(run), stream);
+  const absl::Status begun = Begin(std::move(order), std::move(run), stream, left_servers);
   if (!begun.ok()) stream->Close(begun);
 }
 
@@ -188,7 +200,7 @@ absl::Status ApplyDesk::Store(const v1::ClusterDescription& description, const U
 }
 
 absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun> run,
-                              std::shared_ptr<ProgressStream> stream) {
+                              std::shared_ptr<ProgressStream> stream, std::shared_ptr<LeftServers> left_servers) {
   const std::string cluster = order.book.cluster;
   const ApplyRun& applying = *run;
   order.run = std::move(run);
@@ -196,8 +208,8 @@ absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun>
   order.say = [stream](const v1::RouteProgress& line) {
     if (stream != nullptr) stream->Write(AsApplyProgress(line));
   };
-  order.ended = [this, cluster, id = order.book.id, &applying, stream](const absl::Status& status) {
-    if (stream != nullptr) stream->Close(status);
+  order.ended = [this, cluster, id = order.book.id, &applying, stream, left_servers](const absl::Status& status) {
+    if (left_servers != nullptr) left_servers->WhenAnswered([stream, status] { stream->Close(status); });
     if (applying.has_acted()) follower_.changed(cluster, id);
     const std::function<void()> next = std::move(applying_.at(cluster).next);
     applying_.erase(cluster);
@@ -208,14 +220,14 @@ absl::Status ApplyDesk::Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun>
   return begun;
 }
 
-void ApplyDesk::Plan(const v1::PlanRequest& request, v1::PlanResponse* response, Done done) {
+void ApplyDesk::Plan(const v1::PlanRequest& request, bool shows_secrets, v1::PlanResponse* response, Done done) {
   v1::ClusterDescription description = request.description();
   if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return done(valid);
   if (registry_.Find(description.cluster()) == nullptr) return done(Prepare(&description));
   if (const absl::Status owned = CheckOwnsServers(registry_, description); !owned.ok()) return done(owned);
   AskAbout(description);
   look_.Everywhere(description.cluster(),
-                   [this, description, response, done = std::move(done)](absl::Time since) mutable {
+                   [this, description, shows_secrets, response, done = std::move(done)](absl::Time since) mutable {
                      ForgetPlannedServers(description.cluster());
                      const ClusterView& view = *registry_.Find(description.cluster());
                      const std::string dc = QuorateDc(view);
@@ -224,14 +236,14 @@ void ApplyDesk::Plan(const v1::PlanRequest& request, v1::PlanResponse* response,
                      }
                      if (const absl::Status prepared = Prepare(&description); !prepared.ok()) return done(prepared);
                      FetchTaskLists(agents_, view, description, NewOperationId("p", clock_.WallNow()),
-                                    [this, description, response, done](const TasksByNode& tasks) {
-                                      FinishPlan(description, tasks, response, done);
+                                    [this, description, shows_secrets, response, done](const TasksByNode& tasks) {
+                                      FinishPlan(description, tasks, shows_secrets, response, done);
                                     });
                    });
 }
 
-void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode& tasks, v1::PlanResponse* response,
-                           Done done) {
+void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode& tasks, bool shows_secrets,
+                           v1::PlanResponse* response, Done done) {
   const std::string& cluster = description.cluster();
   const ClusterView& view = *registry_.Find(cluster);
   const absl::StatusOr<UrlLogins> logins = ExtractUrlLogins(view.url_logins, &description);
@@ -252,7 +264,11 @@ void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode
     response->add_remarks(std::string(usable.message()));
   }
   const bool stored = !view.description.cluster().empty();
-  response->set_stores(TextDiff(stored ? EmitDescription(view.description) : "", EmitDescription(description)));
+  const auto emit = [shows_secrets](v1::ClusterDescription shown) {
+    HideSecretsIn(&shown, [shows_secrets](const std::string& /*cluster*/) { return shows_secrets; });
+    return EmitDescription(shown);
+  };
+  response->set_stores(TextDiff(stored ? emit(view.description) : "", emit(description)));
   const std::string dc = QuorateDc(view);
   response->set_dc(dc);
   if (plan.steps.empty() || dc.empty()) return done(absl::OkStatus());

@@ -17,6 +17,7 @@
 #include "coordinator/rpc/response_stream.h"
 #include "coordinator/server/agent/agent_desk.h"
 #include "coordinator/server/agent/agents.h"
+#include "coordinator/server/apply/left_servers.h"
 #include "coordinator/server/apply/url_login_store.h"
 #include "coordinator/server/change/change_desk.h"
 #include "coordinator/server/desk.h"
@@ -50,8 +51,9 @@ class ApplyDesk : public Desk {
 
   void Apply(const v1::ApplyRequest& request, const std::string& who, std::shared_ptr<ProgressStream> stream);
 
-  // Looks again, plans, and has the DC's agent predict each step. Changes nothing.
-  void Plan(const v1::PlanRequest& request, v1::PlanResponse* response, Done done);
+  // Looks again, plans, and has the DC's agent predict each step. Changes nothing. Without `shows_secrets`, the
+  // descriptions are compared with their secrets hidden, so that the difference cannot confirm a guess.
+  void Plan(const v1::PlanRequest& request, bool shows_secrets, v1::PlanResponse* response, Done done);
 
   // `cluster` is known. A description of what exists, whose plan is empty.
   void Describe(const std::string& cluster, v1::DescribeResponse* response, Done done);
@@ -72,10 +74,12 @@ class ApplyDesk : public Desk {
   // Valid, of a known cluster, its units chosen.
   absl::Status Prepare(v1::ClusterDescription* description) const;
   // A null `stream`: nobody watches.
-  absl::Status Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun> run, std::shared_ptr<ProgressStream> stream);
+  absl::Status Begin(ChangeDesk::Order order, std::unique_ptr<ApplyRun> run, std::shared_ptr<ProgressStream> stream,
+                     std::shared_ptr<LeftServers> left_servers = nullptr);
   // Stores the description and its logins, and makes them the cluster's.
   absl::Status Store(const v1::ClusterDescription& description, const UrlLogins& logins);
-  void FinishPlan(v1::ClusterDescription description, const TasksByNode& tasks, v1::PlanResponse* response, Done done);
+  void FinishPlan(v1::ClusterDescription description, const TasksByNode& tasks, bool shows_secrets,
+                  v1::PlanResponse* response, Done done);
 
   ChangeDesk& changes_;
   AgentDesk& agents_;

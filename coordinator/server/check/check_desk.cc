@@ -15,6 +15,7 @@
 #include "coordinator/plan/remedy.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/procedure/procedures.h"
+#include "coordinator/verify/arrival_counts.h"
 #include "coordinator/verify/reach.h"
 
 namespace jettyfleet {
@@ -96,7 +97,10 @@ void CheckDesk::Step(const std::string& name) {
   const auto found = clusters_.find(name);
   if (found == clusters_.end()) return;
   Running* const running = found->second.running.get();
-  running->run->Step(*registry_.Find(name), clock_.WallNow());
+  const ClusterView& view = *registry_.Find(name);
+  // The agents watch arriving requests only while they are asked.
+  if (!running->traffic_done && CountsOnNodes(view)) agents_.ObserveArrivals(view, clock_.WallNow() - absl::Seconds(5));
+  running->run->Step(view, clock_.WallNow());
   if (running->run->observed() && !running->traffic_begun) AskTraffic(name, running);
   if (running->traffic_ended_at.has_value()) AwaitCounters(name, running);
   if (running->run->observed() && running->run->gathered() && running->traffic_done) Answer(name, running);
@@ -128,6 +132,7 @@ void CheckDesk::AskTraffic(const std::string& name, Running* running) {
     running->traffic_done = true;
     return;
   }
+  running->traffic_began_at = clock_.WallNow();
   running->counters_before = ReadServerCounters(*registry_.Find(name), running->run->since());
   // The check goes on until its traffic has been asked, so `running` stays.
   asking_.Run(std::bind_front(seams_.traffic, std::move(questions)),
@@ -143,7 +148,7 @@ void CheckDesk::AwaitCounters(const std::string& name, Running* running) {
   const absl::Time since = *running->traffic_ended_at;
   const auto needs_them = [](const TrafficLook& look) { return NeedsServerCounters(look.question, look.reach); };
   if (std::any_of(running->traffic.begin(), running->traffic.end(), needs_them)) {
-    bool waiting = false;
+    bool waiting = CountsOnNodes(view) && agents_.ObserveArrivals(view, since);
     for (const auto& [balancer, host] : view.load_balancers) {
       waiting |= agents_.ObserveBalancer(name, balancer, host, since);
     }
@@ -151,6 +156,7 @@ void CheckDesk::AwaitCounters(const std::string& name, Running* running) {
     const ServerCounters after = ReadServerCounters(view, since);
     for (TrafficLook& look : running->traffic) {
       look.counted = CountResponses(view, look.question, look.reach, running->counters_before, after);
+      look.arrivals = CountArrivals(view, look.question, look.reach, running->traffic_began_at, since);
     }
   }
   running->traffic_ended_at.reset();

@@ -70,6 +70,7 @@ class CheckDesk : public Desk {
     bool traffic_begun = false;
     bool traffic_done = false;
     std::vector<TrafficLook> traffic;
+    absl::Time traffic_began_at;
     ServerCounters counters_before;
     // This is set while the counters are read again, after the last request.
     std::optional<absl::Time> traffic_ended_at;

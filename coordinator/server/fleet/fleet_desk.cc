@@ -21,6 +21,7 @@
 #include "coordinator/fleet/view.h"
 #include "coordinator/readmission/release_status.h"
 #include "coordinator/rpc/grpc_status.h"
+#include "coordinator/verify/arrival_counts.h"
 #include "coordinator/verify/judge.h"
 #include "coordinator/verify/planned.h"
 #include "coordinator/verify/reach.h"
@@ -259,6 +260,8 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, con
 void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* response, Done done) {
   std::string cluster;
   if (const absl::Status found = registry_.Resolve(request.cluster(), &cluster); !found.ok()) return done(found);
+  if (const ClusterView& view = *registry_.Find(cluster); CountsOnNodes(view))
+    agents_.ObserveArrivals(view, clock_.WallNow());
   look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time since) mutable {
     FinishVerify(cluster, since, response, std::move(done));
   });
@@ -267,8 +270,9 @@ void FleetDesk::Verify(const v1::VerifyRequest& request, v1::VerifyResponse* res
 void FleetDesk::AwaitBalancers(const std::string& cluster, absl::Time since, FreshLook::Done done) {
   // The clock may have been set back meanwhile.
   since = std::min(since, clock_.WallNow());
-  bool waiting = false;
-  for (const auto& [name, host] : registry_.Find(cluster)->load_balancers) {
+  const ClusterView& view = *registry_.Find(cluster);
+  bool waiting = CountsOnNodes(view) && agents_.ObserveArrivals(view, since);
+  for (const auto& [name, host] : view.load_balancers) {
     waiting |= agents_.ObserveBalancer(cluster, name, host, since);
   }
   if (!waiting || clock_.WallNow() >= since + kServerCountersTimeout) return done(since);
@@ -299,13 +303,14 @@ void FleetDesk::FinishVerify(const std::string& cluster, absl::Time since, v1::V
     for (const ReachQuestion& question : questions) answers.push_back(AskUntilAllAnswer(question, stop));
     return answers;
   };
-  const auto judge = [this, cluster, questions, findings, finish, before = ReadServerCounters(view, since)](
-                         const std::vector<ReachAnswer>& answers, absl::Time answered_at) {
+  const auto judge = [this, cluster, questions, findings, finish, before = ReadServerCounters(view, since),
+                      began = clock_.WallNow()](const std::vector<ReachAnswer>& answers, absl::Time answered_at) {
     const ClusterView& now = *registry_.Find(cluster);
     const ServerCounters after = ReadServerCounters(now, answered_at);
     std::vector<v1::VerifyFinding> all = findings;
     for (std::size_t i = 0; i < questions.size(); ++i) {
-      all.push_back(JudgeReach(questions[i], answers[i], CountResponses(now, questions[i], answers[i], before, after)));
+      all.push_back(JudgeReach(questions[i], answers[i], CountResponses(now, questions[i], answers[i], before, after),
+                               CountArrivals(now, questions[i], answers[i], began, answered_at)));
     }
     finish(std::move(all));
   };

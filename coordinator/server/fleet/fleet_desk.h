@@ -49,7 +49,7 @@ class FleetDesk : public Desk {
  private:
   void FinishDiscover(const std::string& cluster, absl::Time since, const JavaUnits& java,
                       v1::DiscoverResponse* response) const;
-  // Calls `done` when the load balancers have been read since then, or have not answered in time.
+  // Calls `done` when the hosts that count requests have been read since then, or have not answered in time.
   void AwaitBalancers(const std::string& cluster, absl::Time since, FreshLook::Done done);
   // Asks through the load balancers on a thread of its own, then answers.
   void FinishVerify(const std::string& cluster, absl::Time since, v1::VerifyResponse* response, Done done);

@@ -71,6 +71,7 @@ void DryRunDesk::DryRun(v1::DrillSpec spec, v1::DryRunDrillResponse* response, D
     *response->add_visits() = std::move(visit);
   }
   response->set_unseen_balancer(UnseenBalancer(view.description, spec.resource()));
+  for (const std::string& line : DrainWarnings(view, spec.resource())) response->add_drain_warnings(line);
   *response->mutable_spec() = spec;
   run.spec = std::move(spec);
   run.response = response;

@@ -205,6 +205,7 @@ void RolloutDesk::Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRollou
     for (std::string& node : NodesHeldBack(found, PolicyOf(found), view)) response->add_held_back(std::move(node));
     response->set_fewer_at_once(FewerAtOnce(found, view));
     response->set_unseen_balancer(UnseenBalancer(view.description, found.resource()));
+    for (const std::string& line : DrainWarnings(view, found.resource())) response->add_drain_warnings(line);
     *response->mutable_spec() = std::move(found);
     NameReleases(view, response, [=, this] {
       if (!rights_.may_start(response->spec())) {

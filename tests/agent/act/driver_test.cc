@@ -41,7 +41,7 @@ TEST(DriverStatusTest, WhatIsNotPrintedIsUnknown) {
 }
 
 TEST(DriverStatusTest, AWrongLineIsQuoted) {
-  for (const std::string line : {"a", "a up", "a/b ready", "a ready 3", "a ready health=ok", "a ready port=65536",
+  for (const std::string line : {"a", "a up", "a;b ready", "a ready 3", "a ready health=ok", "a ready port=65536",
                                  "a ready connections=-1", "first maint"}) {
     EXPECT_THAT(std::string(Parse("first ready\n" + line).status().message()), HasSubstr("printed '" + line + "'"));
   }
@@ -81,10 +81,11 @@ class DriverTest : public testing::Test {
   // Returns the error, or "".
   std::string Set(const std::string& server, Fact::AdminState state) {
     v1::SetLbServer act;
-    act.set_backend("web@site");
+    act.set_backend(backend_);
+    act.set_may_be_last(may_be_last_);
     act.set_server(server);
     act.set_state(state);
-    act.set_lease_id("jettyfleet-" + server);
+    act.set_lease_id("jettyfleet-" + server.substr(server.size() - 1));
     *act.mutable_duration() = ToProto(absl::Minutes(1));
     const UndoCommandOf undo = [](const std::string& id) { return std::vector<std::string>{"undo", id}; };
     const std::string operation = "d-1";
@@ -99,7 +100,9 @@ class DriverTest : public testing::Test {
   }
 
   TemporaryDirectory directory_;
-  const DriverDirectories directories_{.site = directory_ / "none", .shipped = directory_.path()};
+  DriverDirectories directories_{.site = directory_.path(), .shipped = directory_ / "none"};
+  std::string backend_ = "web@site";
+  bool may_be_last_ = false;
   const std::unique_ptr<Loop> loop_ = *Loop::Create();
   RealDriverRunner runner_{*loop_};
   FakeClock clock_;
@@ -136,6 +139,61 @@ TEST_F(DriverTest, ALeaseStaysWhileItsDriverIsBroken) {
   std::filesystem::remove(directory_ / "site");
   EXPECT_THAT(Set("a", Fact::ADMIN_STATE_READY), HasSubstr("there is no driver site"));
   EXPECT_EQ(leases_.leases().size(), 1);
+}
+
+TEST_F(DriverTest, TheLastServerThatIsUpIsOnlyTakenOutWithConsent) {
+  Install(
+      R"([ "$1" = set ] && echo "$4" > "$3"; echo "a $(cat a || echo ready) health=up"; echo "b $(cat b || echo ready) health=down")");
+  EXPECT_THAT(Set("a", Fact::ADMIN_STATE_MAINT), HasSubstr("last ready server"));
+  may_be_last_ = true;
+  Set("a", Fact::ADMIN_STATE_MAINT);
+  EXPECT_EQ(*ReadSmallFile(directory_ / "a", 100), "maint\n");
+}
+
+TEST_F(DriverTest, OnlyAShippedDriverEndsALeaseByLeavingOutItsServer) {
+  ASSERT_EQ(Set("a", Fact::ADMIN_STATE_MAINT), "");
+  Install(R"([ "$1" = status ] && echo b ready || echo "$4" > calls)");
+  EXPECT_THAT(Set("a", Fact::ADMIN_STATE_READY), HasSubstr("has no server a"));
+  EXPECT_EQ(*ReadSmallFile(directory_ / "calls", 100), "ready\n");
+  EXPECT_EQ(leases_.leases().size(), 1);
+  std::swap(directories_.site, directories_.shipped);
+  EXPECT_EQ(Set("a", Fact::ADMIN_STATE_READY), "");
+  EXPECT_THAT(leases_.leases(), IsEmpty());
+}
+
+TEST_F(DriverTest, NamesMayBePathsButNoOptions) {
+  Install(
+      R"([ "$1" = set ] && echo "$2 $3" >> calls && touch out; echo "-x ready"; [ -e out ] && s=maint; echo "/Common/10.0.0.1%2:80 ${s:-ready}")");
+  backend_ = "/Common/pool@site";
+  EXPECT_THAT(Set("-x", Fact::ADMIN_STATE_MAINT), HasSubstr("for an option"));
+  EXPECT_EQ(Set("/Common/10.0.0.1%2:80", Fact::ADMIN_STATE_MAINT), "");
+  EXPECT_EQ(*ReadSmallFile(directory_ / "calls", 100), "/Common/pool /Common/10.0.0.1%2:80\n");
+  backend_ = "--help@site";
+  EXPECT_THAT(Set("b", Fact::ADMIN_STATE_MAINT), HasSubstr("for an option"));
+}
+
+TEST_F(DriverTest, WhatADriverSaysHasNoSecrets) {
+  Install("echo '503 for https://admin:Tr0ub4dor@lb/api?token=5ecre7&pool=web' >&2; exit 1");
+  EXPECT_EQ(Set("a", Fact::ADMIN_STATE_MAINT), "driver site: 503 for https://***@lb/api?token=***&pool=web");
+}
+
+TEST_F(DriverTest, AHangingDriverHoldsUpNoReadingOfAnother) {
+  std::filesystem::copy(directory_ / "site", directory_ / "other");
+  Install("while [ ! -e released ]; do sleep 0.1; done; cat web");
+  DriverObserver observer(*loop_, runner_, directories_, [](v1::HostChange) {});
+  std::vector<v1::WatchedServer> watched(2);
+  for (v1::WatchedServer& server : watched) server.set_server("a");
+  watched[0].set_backend("web@other");
+  watched[1].set_backend("web@site");
+  observer.SetWatched(watched);
+  bool is_read = false;
+  observer.Read([&is_read] { is_read = true; });
+  ASSERT_TRUE(LoopUntil(*loop_, [&is_read] { return is_read; }));
+  ASSERT_EQ(observer.servers().size(), 3);
+  EXPECT_EQ(observer.servers()[0].error(), "");
+  EXPECT_EQ(observer.servers()[2].error(), "driver site: it has not answered for 3s");
+  std::ofstream(directory_ / "released") << "";
+  EXPECT_TRUE(LoopUntil(*loop_, [&observer] { return observer.servers().size() == 4; }));
 }
 
 TEST_F(DriverTest, TheObserverReportsListedMissingAndDroppedServers) {

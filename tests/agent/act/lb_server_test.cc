@@ -46,6 +46,32 @@ class LbServerTest : public ActorFixture {
   int State() const { return haproxy_->servers.at("node-01"); }
 };
 
+TEST_F(LbServerTest, TheLastServerThatIsUpIsOnlyTakenOutWithConsent) {
+  haproxy_->settings["node-02"].operation = 0;
+  haproxy_->servers["node-03"] = kDrain;
+  EXPECT_THAT(Execute(Drain()), IsRefused("last ready server"));
+  EXPECT_EQ(State(), kReady);
+  v1::Action with_consent = Drain();
+  with_consent.mutable_set_lb_server()->set_may_be_last(true);
+  EXPECT_THAT(Execute(with_consent), IsDone());
+}
+
+TEST_F(LbServerTest, AServerThatIsDownLikeAllOthersMayBeRepaired) {
+  for (const auto& [name, state] : haproxy_->servers) haproxy_->settings[name].operation = 0;
+  EXPECT_THAT(Execute(Drain()), IsDone());
+}
+
+TEST_F(LbServerTest, APersonCanEndTheLeaseOfAServerThatIsGone) {
+  ASSERT_THAT(Execute(Maint()), IsDone());
+  int code = 1;
+  Say([](OneShot& shot) { return shot.Forget(kLease); }, &code);
+  EXPECT_EQ(code, 0);
+  EXPECT_THAT(cluster_.timers, IsEmpty());
+  EXPECT_EQ(State(), kMaint);
+  Say([](OneShot& shot) { return shot.Forget(kLease); }, &code);
+  EXPECT_EQ(code, 1);
+}
+
 TEST_F(LbServerTest, DrainMaintReady) {
   const v1::ActionResult drained = Execute(Drain());
   EXPECT_THAT(drained, IsDone());

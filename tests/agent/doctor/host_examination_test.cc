@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <fstream>
 #include <map>
 
@@ -25,6 +26,8 @@ class HostExaminationTest : public testing::Test {
     options_.pki = directory_ / "pki";
     options_.os_release = directory_ / "os-release";
     options_.haproxy_configuration = directory_ / "haproxy.cfg";
+    options_.nginx_servers = directory_ / "nginx";
+    options_.keepalived_configuration = directory_ / "keepalived.conf";
     hands_.run = [this](const std::vector<std::string>& argv) {
       CommandOutput output;
       const auto said = programs_.find(argv[0]);
@@ -112,7 +115,7 @@ TEST_F(HostExaminationTest, ABackendWhoseClientsWouldWaitForADeadNodeIsNamed) {
       << "defaults\n  mode http\n"
       << notices
       << "backend good\n  server a 10.0.0.1:80\n"
-         "backend one-without\n  no option http-server-close\n  server a 10.0.0.1:80\n"
+         "backend one-without\n  no option redispatch\n  server a 10.0.0.1:80\n"
          "backend of-tcp\n  mode tcp\n  server a 10.0.0.1:80\n"
          "frontend web\n  default_backend good\n"
          "defaults\n  mode http\n"
@@ -172,6 +175,26 @@ TEST_F(HostExaminationTest, SettingsAreComparedWithTheCertificate) {
   EXPECT_THAT(Examined(), Not(HasSubstr("names in agent.conf")));
   options_.node = "node-02";
   EXPECT_THAT(Examined(), HasSubstr("the certificate is for agent node-01 of cluster blue"));
+}
+
+TEST_F(HostExaminationTest, NamesTheHarmfulSettingsOfNginxAndKeepalived) {
+  options_.nginx_servers = directory_.path();
+  std::ofstream(directory_ / "jetty.servers") << "";
+  programs_["/usr/lib/jettyfleet/balancers/nginx"] = "a ready max_fails=1 worker_shutdown_timeout=3s\nb ready\n";
+  std::ofstream(options_.keepalived_configuration) << "include more/*.conf\n"
+                                                      "virtual_server 10.0.0.1 80 {\n lb_algo sh\n # sh-fallback\n}\n"
+                                                      "virtual_server 10.0.0.2 80 {\n lvs_sched sh\n sh-fallback\n}\n"
+                                                      "virtual_server 10.0.0.3 80 { lvs_sched wrr }\n";
+  std::filesystem::create_directory(directory_ / "more");
+  std::ofstream(directory_ / "more/a.conf")
+      << "virtual_server fwmark 7{\r\n real_server 10.0.1.1 80 {\r\n }\r\n lvs_sched mh\r\n}\r\n"
+         "include ../keepalived.conf\n";
+  const std::string report = RenderExamination(ExamineHost(options_, hands_, absl::Now()), /*colour=*/false);
+  for (const char* const words :
+       {"add max_fails=0", "worker_shutdown_timeout 3s", "10.0.0.1 80 hashes", "fwmark 7 hashes"}) {
+    EXPECT_THAT(report, HasSubstr(words));
+  }
+  EXPECT_THAT(report, Not(ContainsRegex("10.0.0.[23]")));
 }
 
 }  // namespace

@@ -29,7 +29,7 @@ TEST(DescribedRequestTest, NamesTheKeyThatIsWrong) {
       {"method: 'CONNECT'", "method"},
       {"path: 'a'", "path"},
       {"path: '/a b'", "path"},
-      {"path: '/a?key=${secret}'", "path"},
+      {"path: '/a/${secret}?b'", "path"},
       {"headers {key: 'A' value: 'b\\r\\nC: d'}", "headers"},
       {"headers {key: 'authorization' value: 'Bearer abc'}", "headers"},
       {"data: 'a' headers {key: 'Content-Length' value: '9'}", "headers"},
@@ -114,6 +114,15 @@ TEST(ExpectedResponseTest, NamesTheRequestAndTheStatus) {
   for (const auto& one : cases) {
     EXPECT_EQ(ExpectedResponse::Of(Request(one.request))->Mismatch(one.status, "\xff hello", "KEY"), one.line);
   }
+}
+
+TEST(DescribedRequestTest, ASecretInTheQueryIsEncodedAndStaysOutOfMessages) {
+  const v1::HttpRequest request = Request("path: '/a?key=${secret}&b=1' credentials: 'api'");
+  const absl::StatusOr<PreparedRequest> prepared = PrepareRequest(request, "x y&z\n");
+  ASSERT_TRUE(prepared.ok()) << prepared.status();
+  EXPECT_EQ(prepared->target, "/a?key=x%20y%26z&b=1");
+  EXPECT_TRUE(prepared->headers.empty());
+  EXPECT_EQ(RequestName(request), "GET /a");
 }
 
 }  // namespace

@@ -273,5 +273,19 @@ TEST_F(AccessJudgeTest, SaysWhatSomebodyMayDo) {
   EXPECT_THAT(response.clusters(0).archives(), ElementsAre("app"));
 }
 
+TEST_F(AccessJudgeTest, OnlyThoseWhoMayApplyADescriptionSeeItsSecrets) {
+  const auto path_for = [this](Role role, const std::string& who, const std::string& cluster) {
+    v1::DescribeResponse response;
+    response.mutable_description()->set_cluster(cluster);
+    response.mutable_description()->add_resources()->mutable_health()->set_path("/?token=abc");
+    judge_.Strip({"lab", role, "", who}, &response);
+    return response.description().resources(0).health().path();
+  };
+  EXPECT_EQ(path_for(Role::kOperator, "chief", "p1"), "/?token=abc");
+  EXPECT_EQ(path_for(Role::kOperator, "keeper", "t1"), "/?token=abc");
+  EXPECT_EQ(path_for(Role::kOperator, "ci", "t1"), "/?token=***");
+  EXPECT_EQ(path_for(Role::kViewer, "bob", "t1"), "/?token=***");
+}
+
 }  // namespace
 }  // namespace jettyfleet

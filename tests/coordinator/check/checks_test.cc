@@ -713,6 +713,8 @@ std::vector<Row> RoutingRows() {
        [](HealthyCluster& c) { c.server(1).set_check_status("L4OK"); }},
       {"routing.own-checks", kNo, "s2 is no check, check L7OK",
        [](HealthyCluster& c) { c.server(1).set_status("no check"); }},
+      {"routing.settings", kNo, "add max_fails=0",
+       [](HealthyCluster& c) { (*c.server(1).mutable_harmful_settings())["max_fails"] = "1"; }},
       {"routing.uploads", kNo, "s2 has tcp-ut 2500ms",
        [](HealthyCluster& c) { *c.server(1).mutable_user_timeout() = ToProto(absl::Milliseconds(2500)); }},
       {"routing.uploads", kYes, "no server has a 'tcp-ut' that is shorter",

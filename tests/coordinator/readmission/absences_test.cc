@@ -109,6 +109,41 @@ TEST_F(AbsenceTest, APersonWhoRemovesTheRecordReturnsTheNode) {
   EXPECT_THAT(view().hosts_out, IsEmpty());
 }
 
+class ReturnedBalancerTest : public AbsenceTest {
+ protected:
+  // `route drain node-03` has reached only lb-01.
+  ReturnedBalancerTest() {
+    AddSecondBalancer();
+    view().load_balancers["lb-02"] = view().load_balancers.at("lb-01");
+    view().load_balancers["lb-02"].host = "lb-02";
+    LeaveLease(absl::Minutes(20));
+    balancer().mutable_leases(0)->set_operation_id("rt-20270101-000000-abcd");
+  }
+
+  Requests ReturnAfterAMinute(const std::string& host) {
+    view().load_balancers.at(host).connected = false;
+    EXPECT_THAT(Pass(absl::Minutes(1)), IsEmpty());
+    view().load_balancers.at(host).connected = true;
+    return Pass(absl::Seconds(30));
+  }
+};
+
+TEST_F(ReturnedBalancerTest, LearnsOfADrainUntilTheSameTime) {
+  EXPECT_THAT(ReturnAfterAMinute("lb-02"), ElementsAre("maint node-03"));
+  EXPECT_NEAR(last_action_.set_lb_server().duration().seconds(), 19 * 60, 5);
+}
+
+TEST_F(ReturnedBalancerTest, DoesNotSpreadADrainWhoseEndItHasMissed) {
+  EXPECT_THAT(ReturnAfterAMinute("lb-01"), IsEmpty());
+}
+
+TEST_F(ReturnedBalancerTest, KeepsItsLastServer) {
+  for (v1::LbServerFact& server : *view().load_balancers.at("lb-02").report.mutable_lb_servers()) {
+    if (server.server() != "node-03") server.set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
+  }
+  EXPECT_THAT(ReturnAfterAMinute("lb-02"), IsEmpty());
+}
+
 TEST_F(AbsenceTest, OneOfTwoBalancersMayBeOut) {
   AddSecondBalancer();
   EXPECT_THAT(TakeBalancerOut("lb-01"), HasSubstr("would have no load balancer"));

@@ -41,11 +41,14 @@ def _apply_original(lab):
 
 
 @contextlib.contextmanager
-def _behind(lab, kind, edit=lambda files: files):
-    """HAProxy passes the runner's clients on to the balancer. The test traffic goes there directly."""
+def _behind(lab, kind, edit=""):
+    """HAProxy passes the runner's clients on to the balancer. The test traffic goes there directly. `edit`
+    is a sed script for the rendered files."""
     _describe(lab, kind, PORT)
     try:
-        web_servers.start(lab, kind, edit(_succeeds(lab, "route", "render", kind, "-f", DESCRIPTION)), PORT)
+        web_servers.install_rendered(lab, kind, DESCRIPTION, web_servers.FOLDERS[kind])
+        lab.must(HOST, "sh", "-ec", f'sed -i "$0" {web_servers.FOLDERS[kind]}/jettyfleet/*', edit)
+        web_servers.start(lab, kind, PORT)
         with edited(lab, rf"s/^backend jetty$/&\n    option http-server-close\n    server next 127.0.0.1:{PORT}/",
                     "/^ *server node-/d", "/^ *cookie /d", "/^ *default-server /d"):
             _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
@@ -108,13 +111,13 @@ def test_no_request_fails_in_a_drill_behind_nginx(lab):
 
 @on_nodes_alike
 def test_full_operations_behind_nginx_with_a_long_fail_timeout(lab):
-    with _behind(lab, "nginx", lambda files: files.replace("; # name=", " fail_timeout=60s; # name=")):
+    with _behind(lab, "nginx", "s/max_fails=0;/fail_timeout=60s;/"):
         _drill_rollout_and_patch_night(lab)
 
 
 @on_nodes_alike
 def test_full_operations_behind_nginx_with_upstream_keepalive(lab):
-    with _behind(lab, "nginx", lambda files: files.replace(".servers;", ".servers; keepalive 16;")):
+    with _behind(lab, "nginx", "s/[.]servers;/& keepalive 16;/"):
         _drill_rollout_and_patch_night(lab)
 
 
@@ -134,6 +137,65 @@ def test_full_a_lease_ends_in_nginx_without_jettyfleet(lab):
 def test_full_a_lease_ends_in_apache_without_jettyfleet(lab):
     with _behind(lab, "apache"):
         _drain_survives_a_reload_and_ends_with_its_lease(lab)
+
+
+def _describe_without_node_names(lab):
+    lab.must("ops-01", "sed", "-i", "/node_pattern\\|counter_pattern/d; s#:81/counter/#&health.jsp#", DESCRIPTION)
+    _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
+
+
+@on_nodes_alike
+def test_full_check_passes_without_a_page_that_names_its_node(lab):
+    for kind in ("nginx", "apache"):
+        with _behind(lab, kind, "/Set-Cookie/d"):
+            _describe_without_node_names(lab)
+            for command in (("check", "--only", "routing", "--all"), ("verify",)):
+                printed = _succeeds(lab, *command)
+                check(command[0] == "check" or "requests reached every node" in printed, f"{kind}: {printed}")
+
+
+@on_nodes_alike
+def test_full_harmful_settings_of_nginx_are_named(lab):
+    with _behind(lab, "nginx", "s/ max_fails=0//"):
+        lab.must(HOST, "sh", "-c", "echo 'worker_shutdown_timeout 90s;' >>/etc/nginx/nginx.conf; "
+                 f"systemctl reload {web_servers.UNIT}; sleep 1")
+        for printed in (lab.jettyfleet("check", "--only", "routing.settings").out,
+                        lab.run(HOST, "jettyfleet-agent", "doctor").out):
+            check("add max_fails=0" in printed and "worker_shutdown_timeout 90s" in printed, printed)
+        for plan in (("rollout", "plan", "--restart"), ("drill", "start", "--scenario", "evict", "--dry-run")):
+            printed = _succeeds(lab, *plan)
+            check("warning: lb-01: nginx has worker_shutdown_timeout 90s" in printed, printed)
+
+
+@on_nodes_alike
+def test_full_a_hanging_driver_delays_no_other_and_a_leaving_one_gets_its_server_back(lab):
+    driver, node = "/etc/jettyfleet/balancers.d/edge", lab.nodes[1]
+    servers = ", ".join(f"{one}: {one}" for one in lab.nodes)
+    entry = f"  - {{host: {HOST}, driver: edge, resource: jetty, backend: /Common/pool, servers: {{{servers}}}}}\n"
+    lab.write("ops-01", DESCRIPTION,
+              lab.must("ops-01", "cat", "/root/cluster.yaml").replace("load_balancers:\n", "load_balancers:\n" + entry))
+    lab.must(HOST, "install", "-D", "/dev/null", driver)
+    script = LYING_DRIVER.format(" ".join(lab.nodes))
+    lab.write(HOST, driver, script.replace("\n", '\nwhile [ "$1" = set -a -e /run/hangs ]; do sleep 1; done\n', 1))
+    try:
+        _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
+        _succeeds(lab, "route", "drain", node, *WHY)
+        _succeeds(lab, "apply", "-f", "/root/cluster.yaml", *WHY)
+        check(lab.must(HOST, "cat", f"/run/liar-{node}") == "ready\n", "the driver's server is still out")
+        _succeeds(lab, "route", "restore", node, *WHY)
+
+        _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
+        _succeeds(lab, "route", "drain", node, "--lease", "20s", *WHY)
+        lab.must(HOST, "sh", "-c", "touch /run/hangs; systemctl stop 'jettyfleet-undo-*.timer'")
+        lab.wait_until("HAProxy's server to return while the driver hangs", lambda: f"node={node}" in lab.must(
+            "ops-01", "curl", "-fs", *[f"http://{HOST}/counter/"] * 12), 28)
+        check(lab.must(HOST, "cat", f"/run/liar-{node}") != "ready\n", "the driver did not hang")
+        lab.must(HOST, "rm", "/run/hangs")
+        lab.wait_until("the driver's server to return",
+                       lambda: lab.must(HOST, "cat", f"/run/liar-{node}") == "ready\n", 70)
+    finally:
+        _apply_original(lab)
+        lab.must(HOST, "sh", "-c", f"rm -f {driver} /run/liar-* /run/hangs")
 
 
 @on_nodes_alike

@@ -7,6 +7,7 @@ import real_site
 from follow import SERVER_STATES, Follower, States
 from harness import check
 from labkit import layout, wars
+from rendered import rendered_haproxy
 from suite import harm
 from labkit.disk import Disk
 
@@ -21,6 +22,7 @@ SILENCE = "table inet power_cut {\n" + "".join(
 
 # HAProxy hands a request on within this time of calling the node down.
 THEN_SECONDS = 2
+CLIENTS_THAT_KEEP_CONNECTIONS = 15
 # 30 clients without a cookie: "TIME SECONDS STATUS" for each answer. Every other one keeps its connection, and pauses
 # between its requests, so that connections are idle at the moment of the cut.
 GETS = """
@@ -214,7 +216,8 @@ def test_full_in_the_middle_of_a_drill(lab):
             lab.assert_whole()
 
 
-def test_a_node_that_loses_power_costs_no_get(lab):
+def _cut_power_under_gets(lab):
+    """Returns the GETs that failed or waited too long."""
     node = lab.other_than_dc()
     for other in lab.nodes:
         lab.must(other, "curl", "-sf", "-m", "30", f"http://{other}:8080/counter/slow.jsp")  # compiles it
@@ -237,4 +240,24 @@ def test_a_node_that_loses_power_costs_no_get(lab):
     slowest = max(float(answer[1]) for answer in met)
     print(f"    HAProxy called {node} down after {down - cut:.1f} s; of {len(met)} GETs {len(bad)} failed or waited "
           f"too long; the slowest took {slowest:.1f} s", flush=True)
+    return bad
+
+
+def test_a_node_that_loses_power_costs_no_get(lab):
+    bad = _cut_power_under_gets(lab)
     check(not bad, f"{bad[:5]}")
+
+
+def test_full_rendered_connections_per_request_cost_no_get(lab):
+    description = "/root/per-request.yaml"
+    lab.write("ops-01", description, lab.must("ops-01", "cat", "/root/cluster.yaml").replace(
+        "    backend:", "    connections: per-request\n    backend:"))
+    with rendered_haproxy(lab, description):
+        bad = _cut_power_under_gets(lab)
+    check(not bad, f"{bad[:5]}")
+
+
+def test_full_rendered_reused_connections_cost_at_most_one_get_each(lab):
+    with rendered_haproxy(lab):
+        bad = _cut_power_under_gets(lab)
+    check(len(bad) <= CLIENTS_THAT_KEEP_CONNECTIONS, f"{bad}")

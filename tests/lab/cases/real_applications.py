@@ -53,9 +53,7 @@ def _examples(lab, for_jetty):
 @on_a_bare_cluster
 def test_full_wiremock_gets_its_next_jar_and_the_previous_one_again(lab):
     old, new = "3.12.1", "3.13.2"
-    # After a response without a length, the rendered `option http-server-close` also closes the client's connection,
-    # which wrk counts as a read error.
-    response = {"status": 200, "body": "ok", "headers": {"Content-Length": "2"}}
+    response = {"status": 200, "body": "ok"}
     on_nodes(lab, "mkdir -p /srv/real/mappings /srv/real/__files")
     on_nodes(lab, "systemctl daemon-reload", {
         "/srv/real/wiremock.jar": real_downloads.wiremock(old),

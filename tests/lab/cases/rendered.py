@@ -1,20 +1,16 @@
-"""Runs HAProxy with the backend and the drop-in that `route render haproxy` prints, unchanged."""
+"""Runs HAProxy with the files that `route render haproxy --out` writes, unchanged."""
 import contextlib
-import re
 import time
 from collections.abc import Iterator
 
 from harness import Lab, check
 from suite import harm
+from web_servers import install_rendered
 
 MAIN = "/etc/haproxy/haproxy.cfg"
-DIRECTORY = "/etc/haproxy/rendered.d"
+DIRECTORY = "/etc/haproxy/conf.d"
 DROP_INS = "/etc/systemd/system/haproxy.service.d"
-# The unit reads a directory as well, as those of Enterprise Linux and of HAProxy 3.4 do.
-READS_A_DIRECTORY = f"""[Service]
-ExecStart=
-ExecStart=/usr/sbin/haproxy -Ws -f $CONFIG -f {DIRECTORY} -p $PIDFILE $EXTRAOPTS
-"""
+SAVE_STATES = "/usr/local/sbin/save-server-states"
 CHECKS_ONE_FILE = """[Service]
 ExecReload=
 ExecReload=/usr/sbin/haproxy -Ws -f $CONFIG -c -q $EXTRAOPTS
@@ -35,25 +31,21 @@ def rendered_backend(lab: Lab, balancer: str) -> str:
 
 
 @contextlib.contextmanager
-def rendered_haproxy(lab: Lab) -> Iterator[str]:
-    """Replaces the lab's backend and drop-in on the first load balancer, and yields its name."""
+def rendered_haproxy(lab: Lab, description: str = "/root/cluster.yaml") -> Iterator[str]:
+    """Replaces the lab's backend, drop-in and script on the first load balancer, and yields its name."""
     balancer = lab.load_balancers[0]
-    text = rendered_backend(lab, balancer)
-    drop_in = "".join(re.findall(r"^#     (\[Service\]\n|Exec.*\n)", text, re.MULTILINE))
-    lab.must(balancer, "sh", "-c", f"cp -p {MAIN} /root/main.kept; cp -a {DROP_INS} /root/drop-ins.kept")
+    lab.must(balancer, "sh", "-c", f"cp -p {MAIN} /root/main.kept; mv {DROP_INS} /root/drop-ins.kept; "
+             f"mv {SAVE_STATES} /root/script.kept")
     try:
-        lab.must(balancer, "mkdir", DIRECTORY)
-        lab.write(balancer, f"{DIRECTORY}/jetty.cfg", text)
-        lab.write(balancer, f"{DROP_INS}/keep-states.conf", drop_in)
-        lab.write(balancer, f"{DROP_INS}/directory.conf", READS_A_DIRECTORY)
-        # Only the printed backend may provide what protects against a power cut.
+        install_rendered(lab, "haproxy", description, "/", balancer)
+        # Only the rendered files may provide what keeps states and protects against a power cut.
         lab.must(balancer, "sed", "-i", "-E", "-e", "/^backend jetty$/,/^$/d",
-                 "-e", "/srvtcpka|http-server-close|redispatch|retry-on|timeout check/d", MAIN)
+                 "-e", "/srvtcpka|http-server-close|redispatch|retry-on|timeout check|server-state-file/d", MAIN)
         _restart(lab, balancer)
         yield balancer
     finally:
         lab.must(balancer, "sh", "-c", f"rm -rf {DIRECTORY} {DROP_INS}; mv /root/drop-ins.kept {DROP_INS}; "
-                 f"mv /root/main.kept {MAIN}")
+                 f"mv /root/main.kept {MAIN}; mv /root/script.kept {SAVE_STATES}")
         _restart(lab, balancer)
 
 
@@ -85,7 +77,7 @@ def test_uploads_reach_a_slow_reader_and_a_paused_jvm(lab):
         _check_arrived(uploads, "to a JVM that paused for 4 s")
         check("tcp-ut" not in lab.run(balancer, "jettyfleet-agent", "doctor").out, "doctor speaks of tcp-ut")
         lab.must(balancer, "sh", "-c",
-                 f"sed -i '/^    server /s/$/ tcp-ut 2500ms/' {DIRECTORY}/jetty.cfg; systemctl reload haproxy")
+                 f"sed -i '/^    server /s/$/ tcp-ut 2500ms/' {DIRECTORY}/jettyfleet-*.cfg; systemctl reload haproxy")
         doctor = lab.run(balancer, "jettyfleet-agent", "doctor").out
         check("breaks uploads: jetty" in doctor, doctor)
         finding = _finding(lab, "routing.uploads")
@@ -99,7 +91,7 @@ def test_a_reload_checks_the_files_that_haproxy_reads(lab):
         lab.write(balancer, f"{DIRECTORY}/mistake.cfg", "backend other\n    no-such-keyword\n")
         check(lab.run(balancer, "systemctl", "reload", "haproxy").code != 0, "a broken file passed the reload")
         check(lab.run(balancer, "test", "-e", "/var/lib/haproxy/server-state").code != 0, "states were left behind")
-        lab.write(balancer, f"{DROP_INS}/keep-states.conf", CHECKS_ONE_FILE)
+        lab.write(balancer, f"{DROP_INS}/jettyfleet-keep-states.conf", CHECKS_ONE_FILE)
         lab.must(balancer, "systemctl", "daemon-reload")
         finding = _finding(lab, "routing.saved-states")
         check(f"HAProxy reads {DIRECTORY}" in finding, finding)

@@ -1,6 +1,7 @@
 """Runs Debian's nginx or Apache on lb-01. The packages are only unpacked, so that they can be removed completely."""
 import fcntl
 import subprocess
+import uuid
 
 from labkit import image, layer, layout
 
@@ -31,9 +32,6 @@ Include jettyfleet/*.conf
     Include jettyfleet/*.proxy
 </VirtualHost>
 """
-# These two commands are the manual's.
-SPLIT = "mkdir -p jettyfleet && awk '/^# File: / {file = $3} file {print > file}' rendered"
-CREATE_KEY = '(umask 077; echo "Define JETTYFLEET_KEY $(cat /proc/sys/kernel/random/uuid)" > jettyfleet/manager.key)'
 
 
 def _unpack(lab, package):
@@ -46,12 +44,33 @@ def _unpack(lab, package):
         lab.must(HOST, "tar", "-xf", f"{ROOT}/files.tar", "-C", ROOT)
 
 
-def start(lab, kind, files, port):
-    """`files` has the form that `route render` prints."""
+def install_rendered(lab, kind, description, folder, host=HOST):
+    """Renders the files on ops-01 and copies them to the load balancer, as the manual does."""
+    lab.must("ops-01", "rm", "-rf", "/root/rendered")
+    lab.must("ops-01", "jettyfleet", "route", "render", kind, "-f", description, "--host", host,
+             "--out", "/root/rendered")
+    packed = lab.must("ops-01", "sh", "-c", "tar -C /root/rendered -c . | base64")
+    lab.write(host, "/root/rendered.base64", packed)
+    lab.must(host, "sh", "-ec", f"mkdir -p {folder}; base64 -d /root/rendered.base64 | "
+             f"tar -C {folder} -x --no-same-owner --no-overwrite-dir")
+
+
+def write_own_files(lab, kind, files):
+    """`files` has the form that `route render` prints without --out."""
+    folder = f"{FOLDERS[kind]}/jettyfleet"
+    lab.must(HOST, "mkdir", "-p", folder)
+    for file in files.split("# File: jettyfleet/")[1:]:
+        name, _, text = file.partition("\n")
+        lab.write(HOST, f"{folder}/{name}", text)
+    if kind == "apache":
+        lab.write(HOST, f"{folder}/manager.key", f"Define JETTYFLEET_KEY {uuid.uuid4()}\n")
+        lab.must(HOST, "chmod", "600", f"{folder}/manager.key")
+
+
+def start(lab, kind, port):
+    """The files below jettyfleet/ have to be in place."""
     folder = FOLDERS[kind]
-    lab.must(HOST, "mkdir", "-p", ROOT, folder, "/var/lib/nginx")
-    lab.write(HOST, f"{folder}/rendered", files)
-    lab.must(HOST, "sh", "-ec", f"cd {folder}; {SPLIT}")
+    lab.must(HOST, "mkdir", "-p", ROOT, "/var/lib/nginx")
     if kind == "nginx":
         _unpack(lab, "nginx")
         lab.write(HOST, f"{folder}/nginx.conf", NGINX.format(root=ROOT, port=port))
@@ -59,7 +78,6 @@ def start(lab, kind, files, port):
     else:
         _unpack(lab, "apache2-bin")
         lab.write(HOST, f"{folder}/apache2.conf", APACHE.format(root=ROOT, port=port))
-        lab.must(HOST, "sh", "-ec", f"cd {folder}; {CREATE_KEY}")
         reload, command = "USR1", [f"{ROOT}/usr/sbin/apache2", "-DFOREGROUND"]
     libraries = lab.must(HOST, "sh", "-c", f"echo {ROOT}/usr/lib/*-linux-gnu").strip()
     lab.must(HOST, "systemd-run", "-q", "--collect", f"--unit={UNIT}", f"--setenv=LD_LIBRARY_PATH={libraries}",

@@ -15,6 +15,7 @@ defaults
     timeout connect 2s
     timeout check 2s
     timeout queue 1m
+    timeout tunnel 1h
     timeout client 30s
     timeout server 30s
     option redispatch 1
@@ -65,7 +66,7 @@ test -s $states.new && mv $states.new $states
 # Beside the port for plain text, as clients of most sites have it.
 TLS = """
     bind :{port} ssl crt /etc/haproxy/lab.pem"""
-BY_TLS = " ssl verify none check-ssl"
+BY_TLS = " ssl verify none check-ssl inter 2s fastinter 500ms downinter 500ms"
 
 
 def prepare(lab, host):

@@ -63,6 +63,7 @@ GUARDS = {
     "several": f"{ENGINE} agent/votes",
     "smoke_tests": f"{HOLDS} coordinator/rolling/smoke coordinator/server/rolling agent/act/smoke",
     "standby": "deploy/standby coordinator/server/standby coordinator/backup coordinator/journal docs/standby.md",
+    "two_balancers": "coordinator/readmission coordinator/route",
     "two_clusters": "coordinator/wave coordinator/server/wave coordinator/schedule coordinator/fleet",
     "two_machines": "deploy/standby agent/votes docs/standby.md",
     "upgrades": f"{PACKAGES} proto agent/check_port common/settings common/upgrade.cc tests/lab/labkit/releases.py",

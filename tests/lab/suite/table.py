@@ -29,7 +29,8 @@ SHAPES = [
     Shape("plain", "", [f"{module}.*" for module in PLAIN_MODULES]),
     Shape("site", "--shape site", [APPLY, EVICT, "checks.test_a_healthy_cluster_*", *ROLLOUTS]),
     Shape("several", "--shape several", ["several.*", APPLY, EVICT, *ROLLOUTS]),
-    Shape("two-balancers", "--load-balancers 2", [EVICT, "routes.test_what_somebody_did_to_one_*"], labs=1),
+    Shape("two-balancers", "--load-balancers 2", [EVICT, "routes.test_what_somebody_did_to_one_*", "two_balancers.*"],
+          labs=1),
     Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, EVERY_SCENARIO, *ROLLOUTS]),
     Shape("redis", "--sessions redis", ["sessions.*"], labs=1),
     Shape("session-files", "--sessions file", [APPLY], labs=1),
@@ -39,10 +40,12 @@ SHAPES = [
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
     Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
-    # No other test can use the lab after the one test of each of the next three rows.
+    # No other test can use the lab after the one test of each of the next five rows.
     Shape("empty", "--shape empty", ["first_cluster.*"]),
     Shape("two-empty", "--shape empty --nodes 2", ["first_cluster.*"]),
     Shape("upgrade", "--shape spare", ["node_changes.test_full_debian_12_*"]),
+    Shape("shrinking", "--shape spare", ["node_changes.test_full_three_nodes_become_two_*"]),
+    Shape("sbd", "--shape spare", ["node_changes.test_full_a_replaced_node_gets_sbd"]),
     Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
     Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
     Shape("selinux", "--machine node-03 --selinux", ["machines.*_gets_a_release"], labs=1),

@@ -4,7 +4,8 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "agent/inspect/jetty/masked_text.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,4 +1,5 @@
-#include "agent/inspect/jetty/mask_secrets.h"
+
+#include "common/secrets/mask_secrets.h"
 
 #include <gtest/gtest.h>
 

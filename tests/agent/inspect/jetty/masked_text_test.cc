@@ -1,4 +1,5 @@
-#include "agent/inspect/jetty/mask_secrets.h"
+
+#include "agent/inspect/jetty/masked_text.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,10 +1,10 @@
-#include "agent/inspect/jetty/mask_secrets.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -8,7 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,4 +1,4 @@
-#include "agent/inspect/jetty/mask_secrets.h"
+#include "common/secrets/mask_secrets.h"
 
 #include <openssl/sha.h>
 

@@ -1,8 +1,7 @@
-#include "agent/inspect/jetty/mask_secrets.h"
-
 #include <algorithm>
 
 #include "absl/strings/ascii.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,13 +1,12 @@
 // Configuration as text without its secrets.
-#ifndef JETTYFLEET_AGENT_INSPECT_JETTY_MASK_SECRETS_H_
-#define JETTYFLEET_AGENT_INSPECT_JETTY_MASK_SECRETS_H_
+#ifndef JETTYFLEET_COMMON_SECRETS_MASK_SECRETS_H_
+#define JETTYFLEET_COMMON_SECRETS_MASK_SECRETS_H_
 
 #include <cstddef>
 #include <string>
 #include <vector>
 
 #include "absl/strings/string_view.h"
-#include "proto/inspection.pb.h"
 
 namespace jettyfleet {
 
@@ -33,20 +32,6 @@ TextKind TextKindOf(absl::string_view path);
 
 // A whole file, comments too. Rather masks too much than too little. Private keys in PEM are masked as a block.
 std::string MaskSecrets(absl::string_view text, TextKind kind);
-
-inline constexpr std::size_t kMaskedTextLimit = 64 << 10;
-
-// The file's text, secrets masked (see mask_secrets.h), valid UTF-8, of control characters only '\n' and '\t'.
-// `path` is absolute and lies below (or is) one of `roots`; otherwise, or where a symbolic link stands on the way from
-// the root, or it is no regular file, `error` says so and nothing is read. Roots themselves may be links. Where not
-// everybody on this host may read the file, from the root on, there is only what OutlineOf tells of it; `names` are
-// this node's own.
-v1::TextFact ReadMaskedText(const std::string& path, const std::vector<std::string>& roots,
-                            const std::vector<std::string>& names = {});
-
-// For each line MaskOf all of it but `names`, and behind that those of `names` that stand in it, as whole words: enough
-// to see which lines differ between nodes, and whether by more than the nodes' own names. Empty lines stay empty.
-std::string OutlineOf(absl::string_view text, const std::vector<std::string>& names);
 
 // Names that belong to secrets.
 
@@ -103,4 +88,4 @@ std::string MaskXml(absl::string_view text);
 
 }  // namespace jettyfleet
 
-#endif  // JETTYFLEET_AGENT_INSPECT_JETTY_MASK_SECRETS_H_
+#endif  // JETTYFLEET_COMMON_SECRETS_MASK_SECRETS_H_

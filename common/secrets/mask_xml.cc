@@ -1,5 +1,3 @@
-#include "agent/inspect/jetty/mask_secrets.h"
-
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
@@ -8,6 +6,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/secrets/mask_secrets.h"
 
 namespace jettyfleet {
 namespace {

@@ -1,0 +1,28 @@
+"""These tests need a lab with two load balancers (`lab up --load-balancers 2`)."""
+import time
+
+from harness import check
+
+NODE = "node-02"
+WHY = ("--why", "lab test")
+
+
+def _succeeds(lab, *argv):
+    result = lab.jettyfleet(*argv)
+    check(result.code == 0, str(result))
+
+
+def _reaches_node(lab, balancer):
+    return f"node={NODE}" in lab.must("ops-01", "curl", "-fs", *[f"http://{balancer}/counter/"] * 12)
+
+
+def test_full_a_balancer_that_returns_learns_of_a_drain(lab):
+    _succeeds(lab, "node", "out", "lb-02", "--for", "1h", *WHY)
+    _succeeds(lab, "route", "drain", NODE, *WHY)
+    check(_reaches_node(lab, "lb-02"), "a load balancer that is out was steered")
+    time.sleep(10)
+    _succeeds(lab, "node", "back", "lb-02")
+    lab.wait_until(f"lb-02 to drain {NODE} too", lambda: not _reaches_node(lab, "lb-02"), 20)
+    _succeeds(lab, "route", "restore", NODE, *WHY)
+    time.sleep(5)
+    check(_reaches_node(lab, "lb-01") and _reaches_node(lab, "lb-02"), f"{NODE} was drained again")
