@@ -4,10 +4,11 @@ import contextlib
 import re
 import time
 
+import package_archive
 from cluster_manual import Shell, blocks
 from follow import Follower
 from harness import BRIEF, check
-from labkit import hosts, wars
+from labkit import hosts, image, layer, wars
 from rollouts import push
 from suite import harm
 
@@ -108,6 +109,54 @@ def test_full_a_dead_disk_is_replaced_and_corrected_when_its_agent_joins_late(la
     check(status.code != 0 or "rollout" in status.out, f"different releases are called healthy: {status}")
     lab.wait_until(f"{node} to serve the current release", lambda: serves(version), 300, pause=2)
     _wait_until_healthy(lab)
+
+
+def _on_the_mirror(lab, *packages):
+    lower = str(image.make(lab.settings))
+    return package_archive.on_the_mirror(lab, [file for name in packages for file in layer.fetched(lower, name)])
+
+
+def test_full_three_nodes_become_two_after_one_has_died(lab):
+    shell, dead = Shell(lab), "node-03"
+    _current_release(lab)
+    lab.harms(harm.CUT)
+    lab.must("node-01", "pcs", "property", "set", "stonith-action=off")
+    lab.do("crash", dead)
+    lab.wait_until(f"{dead} to be fenced", lambda: f"OFFLINE: [ {dead} ]" in lab.must("node-01", "crm_mon", "-1"), 90)
+    lab.nodes.remove(dead)
+    lab.must("lb-01", "sed", "-i", f"/server {dead} /d", HAPROXY)
+    lab.must("ops-01", "sed", "-i", "-E", f"s/, {dead}(: {dead})?//; s/min_serving: 2/min_serving: 1/", DESCRIPTION)
+    with _on_the_mirror(lab, "corosync-qnetd", "corosync-qdevice"):
+        shell.run("".join(["NODES='node-01 node-02'\n", *blocks("From three nodes to two"), *blocks("Two nodes")]))
+    shell.run("".join(blocks("Remove a dead node")[1:]), dead)
+    quorum = lab.must("node-01", "corosync-quorumtool", "-s")
+    check(re.search(r"Total votes: +3\n.*Quorate Qdevice", quorum, re.S) and "2Node" not in quorum, quorum)
+    _wait_until_healthy(lab)
+    version = f"2.{time.time_ns() // 1_000_000}"
+    archive = push(lab, wars.counter(version), version)
+    shell.run("jettyfleet drill start --scenario evict --why 'lab test'")
+    shell.run(f"jettyfleet rollout start --archive {archive} --why 'lab test'")
+    check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
+    check(dead not in lab.jettyfleet("status").out, "the removed node is still shown")
+
+
+def test_full_a_replaced_node_gets_sbd(lab):
+    """A container has no watchdog, so SBD only watches Pacemaker and Corosync."""
+    shell, node = Shell(lab), "node-03"
+    _current_release(lab)
+    with _on_the_mirror(lab, "sbd"):
+        lab.harms(harm.CUT)
+        shell.run("""for n in $NODES; do ssh $n 'apt-get update && apt-get install -y sbd'; done
+            ssh node-01 pcs stonith sbd enable watchdog=/dev/null --no-watchdog-validation
+            ssh node-01 'pcs cluster stop --all && pcs cluster start --all --wait=180'
+            ssh node-01 pcs property set stonith-watchdog-timeout=20""")
+        _wait_until_healthy(lab)
+        _, take_out, set_up, bring_back = blocks("Replace a node")
+        shell.run(take_out, node)
+        lab.do("reinstall", node)
+        shell.run(set_up + blocks("With SBD")[0] + bring_back, node)
+    check(lab.run(node, "systemctl", "is-active", "sbd").code == 0, f"SBD does not run on {node}")
+    check(node in lab.serving(), f"{node} does not serve")
 
 
 def test_full_debian_12_becomes_debian_13_node_by_node(lab):
