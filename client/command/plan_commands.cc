@@ -137,7 +137,13 @@ ExitCode RenderConfiguration(Session& session, const Arguments& arguments, declt
     const ConfigFiles files = render_files(description, arguments.host);
     const absl::Status written =
         files.ok() ? WriteConfigFiles(*files, arguments.out, session.console().out) : files.status();
-    return written.ok() ? kExitYes : FailUsage(session.console(), written.message());
+    if (!written.ok()) return FailUsage(session.console(), written.message());
+    for (const ConfigFile& file : *files) {
+      if (file.needs_secrets)
+        session.console().out << "before you install " << file.path
+                              << ", provide the credentials that its comments name" << std::endl;
+    }
+    return kExitYes;
   }
   const absl::StatusOr<std::string> text = render(description, arguments.host);
   if (!text.ok()) return FailUsage(session.console(), text.status().message());

@@ -9,7 +9,6 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/balancer_driver.h"
-#include "common/secrets/request_secrets.h"
 #include "re2/re2.h"
 
 namespace jettyfleet {
@@ -57,10 +56,15 @@ std::string MistakeInPlaceholder(const WrittenValue& value) {
 
 std::string LiteralSecret(const WrittenValue& value) {
   if (!IsPartOfRequest(value)) return "";
-  const std::string hidden = value.parent == "headers" ? HideSecretsInHeader(value.key, value.text)
-                             : value.key == "data"     ? HideSecretsInBody(value.text)
-                                                       : HideSecretsInQueries(value.text);
-  if (hidden == value.text) return "";
+  // Viewers do not see doubtful values either, but only the clear cases are worth a warning.
+  static const LazyRE2 kSecret = {R"((?i)(?:passw|secret|token|api.?key|jwt)[\w%\[\]"]*\s*[:=>]\s*"?([^&"\s<]+))"};
+  const std::string written = absl::StrCat(value.parent == "headers" ? value.key : "", ":", value.text);
+  static const LazyRE2 kHarmless = {R"((?i)true|false|no-?check|bearer|.*\$\{.*)"};
+  bool has_secret = false;
+  re2::StringPiece rest(written);
+  for (std::string found; RE2::FindAndConsume(&rest, *kSecret, &found);)
+    has_secret |= !RE2::FullMatch(found, *kHarmless);
+  if (!has_secret) return "";
   return absl::StrCat("seems to contain a secret, which is then stored with the description; write ${secret} or ",
                       "${password} instead", value.key == "url" ? " in a path of 'requests'" : "",
                       ", and name the file that has it in 'credentials'");

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "common/haproxy/keep_states.h"
@@ -29,13 +30,18 @@ std::string RenderedBy(const char* kind) {
   return absl::StrCat("# Rendered by `jettyfleet route render ", kind, "` from a cluster's description.\n");
 }
 
+// Each comment that asks for a secret says how to protect its file.
+bool AsksForSecrets(const std::string& text) { return absl::StrContains(text, "mode 600"); }
+
 ConfigFiles SplitAtHeadings(const absl::StatusOr<std::string>& rendered, const char* kind) {
   if (!rendered.ok()) return rendered.status();
   const std::vector<std::string> parts = absl::StrSplit(*rendered, kConfigFileMarker);
   std::vector<ConfigFile> files;
   for (auto part = parts.begin() + 1; part != parts.end(); ++part) {
     const std::pair<std::string, std::string> path_and_text = absl::StrSplit(*part, absl::MaxSplits('\n', 1));
-    files.push_back({path_and_text.first, RenderedBy(kind) + path_and_text.second});
+    files.push_back({.path = path_and_text.first,
+                     .text = RenderedBy(kind) + path_and_text.second,
+                     .needs_secrets = AsksForSecrets(path_and_text.second)});
   }
   return files;
 }
@@ -47,7 +53,9 @@ ConfigFiles HaproxyConfigFiles(const v1::ClusterDescription& description, const 
   if (!backends.ok()) return backends.status();
   const std::string head = RenderedBy("haproxy");
   return std::vector<ConfigFile>{
-      {absl::StrCat("etc/haproxy/conf.d/jettyfleet-", description.cluster(), ".cfg"), head + *backends},
+      {.path = absl::StrCat("etc/haproxy/conf.d/jettyfleet-", description.cluster(), ".cfg"),
+       .text = head + *backends,
+       .needs_secrets = AsksForSecrets(*backends)},
       {"etc/haproxy/conf.d/jettyfleet.cfg", head + kHaproxyGlobal},
       {"etc/systemd/system/haproxy.service.d/jettyfleet-conf.d.conf", head + kReadConfDirectory},
       {"etc/systemd/system/haproxy.service.d/jettyfleet-keep-states.conf", head + kKeepStatesDropIn},

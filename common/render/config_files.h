@@ -19,6 +19,8 @@ struct ConfigFile {
   mode_t mode = 0644;
   // A running load balancer may depend on the content of such a file, so one that exists is never replaced.
   bool is_written_once = false;
+  // The load balancer does not start with this file until a password or certificate is in place.
+  bool needs_secrets = false;
 };
 
 using ConfigFiles = absl::StatusOr<std::vector<ConfigFile>>;

@@ -25,10 +25,9 @@ proxy_next_upstream error timeout;
 proxy_next_upstream_tries 3;
 # An upload is passed on as it arrives, so that a drain sees it and waits for it.
 proxy_request_buffering off;
-# The application decides how large an upload may be. nginx's own limit would be 1 MB.
+# The application decides how large an upload may be. Change this line for a limit of your own.
 client_max_body_size 0;
-# An event stream reaches its client at once, and a response may have headers as large as Jetty allows.
-proxy_buffering off;
+# A response may have headers as large as Jetty allows.
 proxy_buffer_size 16k;
 proxy_buffers 8 16k;
 # nginx ends a request or WebSocket that is silent for proxy_read_timeout (60s), and drops request headers with '_' in

@@ -258,7 +258,7 @@ std::vector<Check> PortChecks() {
       {"http.answers", v1::SEVERITY_FATAL, "Every instance answers HTTP as described",
        "the HTTP status of each node's local health check, and the response body if the description sets health.text",
        "An instance that Pacemaker considers active may still answer 503 to every client.",
-       "run 'curl -i http://127.0.0.1:PORT/PATH' and 'journalctl -u UNIT' on that node", nullptr, HttpAnswers},
+       "run 'curl -i \"http://127.0.0.1:PORT/PATH\"' and 'journalctl -u UNIT' on that node", nullptr, HttpAnswers},
       {"http.certificate", v1::SEVERITY_WARNING, "Jetty's own certificate is valid for three more weeks",
        "the certificate that each instance presents on its health port",
        "Once the certificate expires, load balancers and clients that verify it reject the instance.",

@@ -181,7 +181,7 @@ class CheckService final : public DeskService<v1::CheckService> {
       const absl::Status named = Name(request->cluster(), &cluster);
       named.ok() ? reactor->Run(cluster, *request, response, call.finish) : call.finish(named);
     };
-    return Unary(context, "Check", request, nullptr, answer, reactor);
+    return Unary(context, "Check", request, response, answer, reactor);
   }
 
   Reactor* ListChecks(Context* context, const v1::ListChecksRequest*, v1::ListChecksResponse* response) override {

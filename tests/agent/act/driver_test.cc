@@ -173,8 +173,9 @@ TEST_F(DriverTest, NamesMayBePathsButNoOptions) {
 }
 
 TEST_F(DriverTest, WhatADriverSaysHasNoSecrets) {
-  Install("echo '503 for https://admin:Tr0ub4dor@lb/api?token=5ecre7&pool=web' >&2; exit 1");
-  EXPECT_EQ(Set("a", Fact::ADMIN_STATE_MAINT), "driver site: 503 for https://***@lb/api?token=***&pool=web");
+  Install("echo 'curl -sku a:b 503 for https://admin:Tr0ub4dor@lb/api?token=5ecre7&pool=web' >&2; exit 1");
+  EXPECT_EQ(Set("a", Fact::ADMIN_STATE_MAINT),
+            "driver site: curl -sku *** 503 for https://***@lb/api?token=***&pool=web");
 }
 
 TEST_F(DriverTest, AHangingDriverHoldsUpNoReadingOfAnother) {

@@ -59,6 +59,8 @@ TEST(LikelyMistakes, WhatIsMeantGetsNoWarning) {
   for (const char* const request :
        {"data: 'user=${user}&password=${password}'", R"(data: '{"password": "${password}"}')",
         "text: Order  # the heading", "text: 'Order #1'", "text: UP|OK",
+        "headers: {X-Atlassian-Token: no-check, Idempotency-Key: a1, Cookie: lang=en}",
+        "path: /?sortKey=name&showPassword=false",
         "headers: {Authorization: 'Bearer ${secret}', X-Api-Key: '${secret}'}", "path: /shop?token=${secret}&page=2"}) {
     EXPECT_THAT(WarningsOnValid(request), testing::IsEmpty()) << request;
   }

@@ -26,6 +26,7 @@ TEST(HiddenSecrets, EachKindOfBodyKeepsTheRest) {
        "<login><user>bob</user><password>***</password></login>"},
       {"--b\r\nContent-Disposition: form-data; name=\"pass\"\r\n\r\nhunter2\r\n--b--",
        "--b\r\nContent-Disposition: form-data; name=\"pass\"\r\n\r\n***\r\n--b--"},
+      {"user%5Bpassword%5D=a b;c&jwt=d&x=1", "user%5Bpassword%5D=***&jwt=***&x=1"},
       {"user=${user}&password=${password}", "user=${user}&password=${password}"},
   };
   for (const auto& [body, hidden] : bodies) {

@@ -155,6 +155,22 @@ def test_full_check_passes_without_a_page_that_names_its_node(lab):
 
 
 @on_nodes_alike
+def test_full_a_viewer_sees_no_secret_of_a_request(lab):
+    lab.must("ops-01", "sh", "-c", "rm -rf /root/viewer; jettyfleet pki issue --dir /etc/jettyfleet/authority "
+             "--role viewer --name vera --out /root/viewer")
+    lab.write("ops-01", DESCRIPTION,
+              lab.must("ops-01", "cat", "/root/cluster.yaml").replace("/counter/", "/counter/?api_key=hunter2"))
+    try:
+        _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
+        check("hunter2" in _succeeds(lab, "describe", "--stored"), "an administrator cannot read the description back")
+        for command in ("status", "check --all", "verify", "events", "describe --stored", "plan -f /root/cluster.yaml"):
+            shown = lab.jettyfleet("--certs", "/root/viewer", "-o", "json", *command.split())
+            check(shown.out.startswith("{") and "hunter2" not in shown.out + shown.err, f"{command}: {shown}")
+    finally:
+        _apply_original(lab)
+
+
+@on_nodes_alike
 def test_full_harmful_settings_of_nginx_are_named(lab):
     with _behind(lab, "nginx", "s/ max_fails=0//"):
         lab.must(HOST, "sh", "-c", "echo 'worker_shutdown_timeout 90s;' >>/etc/nginx/nginx.conf; "

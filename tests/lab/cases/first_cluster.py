@@ -46,7 +46,7 @@ def _with_a_quorum_device(lab):
     shell = Shell(lab, "corosync-qdevice")
     with package_archive.on_the_mirror(lab, packages):
         _build_cluster(lab, shell)
-        shell.run(*blocks("Two nodes"))
+        shell.run("".join(blocks("Two nodes")))
         _wait_for_three_votes(lab)
         _install_and_drill(lab, shell)
         shell.replace("node-02")

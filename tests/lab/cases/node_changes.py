@@ -116,28 +116,36 @@ def _on_the_mirror(lab, *packages):
     return package_archive.on_the_mirror(lab, [file for name in packages for file in layer.fetched(lower, name)])
 
 
-def test_full_three_nodes_become_two_after_one_has_died(lab):
-    shell, dead = Shell(lab), "node-03"
-    _current_release(lab)
-    lab.harms(harm.CUT)
-    lab.must("node-01", "pcs", "property", "set", "stonith-action=off")
-    lab.do("crash", dead)
-    lab.wait_until(f"{dead} to be fenced", lambda: f"OFFLINE: [ {dead} ]" in lab.must("node-01", "crm_mon", "-1"), 90)
-    lab.nodes.remove(dead)
-    lab.must("lb-01", "sed", "-i", f"/server {dead} /d", HAPROXY)
-    lab.must("ops-01", "sed", "-i", "-E", f"s/, {dead}(: {dead})?//; s/min_serving: 2/min_serving: 1/", DESCRIPTION)
+def _shrink_to_two(lab, shell, third, last_steps):
+    """`last_steps` removes the third node and adds the device."""
+    lab.must("lb-01", "sed", "-i", f"/server {third} /d", HAPROXY)
+    lab.must("ops-01", "sed", "-i", "-E", f"s/, {third}(: {third})?//; s/min_serving: 2/min_serving: 1/", DESCRIPTION)
     with _on_the_mirror(lab, "corosync-qnetd", "corosync-qdevice"):
-        shell.run("".join(["NODES='node-01 node-02'\n", *blocks("From three nodes to two"), *blocks("Two nodes")]))
-    shell.run("".join(blocks("Remove a dead node")[1:]), dead)
-    quorum = lab.must("node-01", "corosync-quorumtool", "-s")
-    check(re.search(r"Total votes: +3\n.*Quorate Qdevice", quorum, re.S) and "2Node" not in quorum, quorum)
+        shell.run(f"NODES='{' '.join(lab.online())}'\n" + blocks("From three nodes to two")[0] + blocks("Two nodes")[0])
+    shell.run(last_steps, third)
+    lab.nodes.remove(third)
+    lab.wait_until("two nodes and the device to have three votes", lambda: re.search(
+        r"Total votes: +3\n.*Flags: +Quorate Qdevice", lab.must("node-01", "corosync-quorumtool", "-s"), re.S), 60)
     _wait_until_healthy(lab)
     version = f"2.{time.time_ns() // 1_000_000}"
     archive = push(lab, wars.counter(version), version)
     shell.run("jettyfleet drill start --scenario evict --why 'lab test'")
     shell.run(f"jettyfleet rollout start --archive {archive} --why 'lab test'")
     check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")
-    check(dead not in lab.jettyfleet("status").out, "the removed node is still shown")
+    check(third not in lab.jettyfleet("status").out, "the removed node is still shown")
+
+
+def test_full_three_nodes_become_two(lab):
+    _shrink_to_two(lab, Shell(lab), "node-03", blocks("Two nodes")[1] + blocks("Remove a node")[1])
+
+
+def test_full_three_nodes_become_two_after_one_has_died(lab):
+    shell, dead = Shell(lab), "node-03"
+    lab.harms(harm.CUT)
+    lab.must("node-01", "pcs", "property", "set", "stonith-action=off")
+    lab.do("crash", dead)
+    lab.wait_until(f"{dead} to be fenced", lambda: f"OFFLINE: [ {dead} ]" in lab.must("node-01", "crm_mon", "-1"), 90)
+    _shrink_to_two(lab, shell, dead, blocks("Remove a dead node")[1] + blocks("Two nodes")[1])
 
 
 def test_full_a_replaced_node_gets_sbd(lab):
@@ -145,10 +153,9 @@ def test_full_a_replaced_node_gets_sbd(lab):
     shell, node = Shell(lab), "node-03"
     _current_release(lab)
     with _on_the_mirror(lab, "sbd"):
-        lab.harms(harm.CUT)
         shell.run("""for n in $NODES; do ssh $n 'apt-get update && apt-get install -y sbd'; done
             ssh node-01 pcs stonith sbd enable watchdog=/dev/null --no-watchdog-validation
-            ssh node-01 'pcs cluster stop --all && pcs cluster start --all --wait=180'
+            for n in $NODES; do jettyfleet node out $n --for 1h --why SBD && jettyfleet node back $n; done
             ssh node-01 pcs property set stonith-watchdog-timeout=20""")
         _wait_until_healthy(lab)
         _, take_out, set_up, bring_back = blocks("Replace a node")

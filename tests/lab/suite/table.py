@@ -40,11 +40,12 @@ SHAPES = [
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
     Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
-    # No other test can use the lab after the one test of each of the next five rows.
+    # No other test can use the lab after the one test of each of the next six rows.
     Shape("empty", "--shape empty", ["first_cluster.*"]),
     Shape("two-empty", "--shape empty --nodes 2", ["first_cluster.*"]),
     Shape("upgrade", "--shape spare", ["node_changes.test_full_debian_12_*"]),
-    Shape("shrinking", "--shape spare", ["node_changes.test_full_three_nodes_become_two_*"]),
+    Shape("shrinking", "--shape spare", ["node_changes.test_full_three_nodes_become_two"]),
+    Shape("dead-node", "--shape spare", ["node_changes.test_full_three_nodes_become_two_after_*"]),
     Shape("sbd", "--shape spare", ["node_changes.test_full_a_replaced_node_gets_sbd"]),
     Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
     Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
