@@ -159,7 +159,7 @@ def test_full_a_viewer_sees_no_secret_of_a_request(lab):
     lab.must("ops-01", "sh", "-c", "rm -rf /root/viewer; jettyfleet pki issue --dir /etc/jettyfleet/authority "
              "--role viewer --name vera --out /root/viewer")
     lab.write("ops-01", DESCRIPTION,
-              lab.must("ops-01", "cat", "/root/cluster.yaml").replace("/counter/", "/counter/?api_key=hunter2"))
+              lab.must("ops-01", "cat", "/root/cluster.yaml").replace("lb-01/counter/", "lb-01/counter/?token=hunter2"))
     try:
         _succeeds(lab, "apply", "-f", DESCRIPTION, *WHY)
         check("hunter2" in _succeeds(lab, "describe", "--stored"), "an administrator cannot read the description back")

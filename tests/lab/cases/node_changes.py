@@ -118,6 +118,8 @@ def _on_the_mirror(lab, *packages):
 
 def _shrink_to_two(lab, shell, third, last_steps):
     """`last_steps` removes the third node and adds the device."""
+    # The manual has one fence device for each node, and the lab has one for all.
+    lab.must("node-01", "pcs", "stonith", "create", f"fence-{third}", "fence_jettylab", f"pcmk_host_list={third}")
     lab.must("lb-01", "sed", "-i", f"/server {third} /d", HAPROXY)
     lab.must("ops-01", "sed", "-i", "-E", f"s/, {third}(: {third})?//; s/min_serving: 2/min_serving: 1/", DESCRIPTION)
     with _on_the_mirror(lab, "corosync-qnetd", "corosync-qdevice"):

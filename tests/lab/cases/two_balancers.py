@@ -21,7 +21,9 @@ def test_full_a_balancer_that_returns_learns_of_a_drain(lab):
     _succeeds(lab, "route", "drain", NODE, *WHY)
     check(_reaches_node(lab, "lb-02"), "a load balancer that is out was steered")
     time.sleep(10)
-    _succeeds(lab, "node", "back", "lb-02")
+    # The command ends with `verify`, whose exit code reports the drained server.
+    back = lab.jettyfleet("node", "back", "lb-02")
+    check(f"server jetty/{NODE} on lb-02" in back.out, f"lb-02 did not return:\n{back.out}")
     lab.wait_until(f"lb-02 to drain {NODE} too", lambda: not _reaches_node(lab, "lb-02"), 20)
     _succeeds(lab, "route", "restore", NODE, *WHY)
     time.sleep(5)
