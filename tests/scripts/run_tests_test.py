@@ -11,9 +11,10 @@ import unittest
 
 ROOT = pathlib.Path(__file__).absolute().parents[2]
 PARTS = ["tests/lab/suite/summary.py", "scripts/lint", "scripts/build", "scripts/count-unit-tests", "scripts/package",
-         "tests/page/page_test.py", "tests/lab/suite/run.py"]
+         "tests/page/page_test.py", "tests/balancers/conformance/run.py", "tests/lab/suite/run.py"]
 OUTPUT = {"scripts/count-unit-tests": "SKIPPED //a:b\nunit: 10 passed, 0 failed, 1 skipped",
           "tests/page/page_test.py": "3 passed, 0 failed",
+          "tests/balancers/conformance/run.py": "conformance: 4 passed, 0 failed",
           "tests/lab/suite/host_checks.py": "host: 2 passed, 0 failed, 0 flaky",
           "tests/lab/suite/run.py": "FLAKY plain/a.test_b\nlab: 5 passed, 0 failed, 1 flaky"}
 
@@ -60,7 +61,7 @@ class RunTestsTest(Checkout):
         done = self.start("./run-tests", "--all")
         self.assertEqual(done.returncode, 0, done)
         self.assertEqual(done.stdout.splitlines()[-4:],
-                         ["SKIPPED //a:b", "FLAKY plain/a.test_b", "1 skipped, 1 flaky", "22 passed, 0 failed"])
+                         ["SKIPPED //a:b", "FLAKY plain/a.test_b", "1 skipped, 1 flaky", "26 passed, 0 failed"])
         self.assertIn("--nocache_test_results", self.calls(["scripts/bazel"])[-1])
 
     def test_each_part_ends_the_run_when_it_fails(self):
