@@ -100,6 +100,12 @@ Decision TrustsEverything(const Operation& operation, const ClusterView& view, c
   return Decide(operation, healthy, unsuspecting, now);
 }
 
+// Without this, the agent would refuse to drain the last server, and a bug of the coordinator would do no harm.
+bool ClaimsConsent(v1::Action* action) {
+  if (action->has_set_lb_server()) action->mutable_set_lb_server()->set_may_be_last(true);
+  return true;
+}
+
 // One that does not have HAProxy make another check before it calls a server up.
 Decision AsksForNoCheck(const Operation& operation, const ClusterView& view, const OperationInput& input, absl::Time now) {
   Decision decision = Decide(operation, view, input, now);
@@ -406,7 +412,8 @@ std::vector<PlantedBug> Bugs() {
              world->spec().mutable_rollout()->set_smoke_test(v1::SMOKE_TEST_MODE_OFF);
              world->cluster().BreakHttp("node-02", absl::Minutes(20));
            },
-       .decide = TrustsEverything},
+       .decide = TrustsEverything,
+       .bugs = {.tamper = ClaimsConsent}},
       {.name = "BeginsWithTheOneThatStillAnswers",
        .invariant = "served",
        .trouble =
@@ -415,7 +422,8 @@ std::vector<PlantedBug> Bugs() {
                world->cluster().BreakHttp(node, absl::Minutes(20));
              }
            },
-       .decide = TrustsEverything},
+       .decide = TrustsEverything,
+       .bugs = {.tamper = ClaimsConsent}},
       {.name = "StopsAnotherApplicationUnderItsClients",
        .invariant = "drained-first",
        .scenario = v1::SCENARIO_STANDBY,
@@ -431,7 +439,8 @@ std::vector<PlantedBug> Bugs() {
        .scenario = v1::SCENARIO_STANDBY,
        .set_up = [](SimSetup* setup) { setup->others = {2}; },
        .trouble = [](SimWorld* world) { world->other(0).Break("node-02", absl::Minutes(20)); },
-       .decide = TrustsEverything},
+       .decide = TrustsEverything,
+       .bugs = {.tamper = ClaimsConsent}},
       {.name = "WaitsForWhoHasLeft",
        .invariant = "ends",
        .trouble = At(8, [](SimWorld* world) { world->RemoveNode("node-03", /*agent_too=*/false); }),
@@ -562,7 +571,7 @@ std::vector<PlantedBug> ChangeBugs() {
       In(KindOf(SimChange::kApply), "BelievesThatItIsDrained", "drained-first", believes_out),
       In(KindOf(SimChange::kApply), "BelievesThatItIsDone", "true-success", {.see = SeesEverythingDone}),
       In(dying_drain, "DiesAndItsLeaseNeverEnds", "left-over", {.tamper = HoldsForHours}),
-      In(last_drain, "BelievesThatOthersServe", "served", {.see = SeesEverybodyServe}),
+      In(last_drain, "BelievesThatOthersServe", "served", {.see = SeesEverybodyServe, .tamper = ClaimsConsent}),
       In(KindOf(SimChange::kDrain), "BelievesThatItIsOut", "true-success", believes_out),
       In(KindOf(SimChange::kShift), "LeavesTheWeight", "true-success", {.tamper = LeavesTheWeight}),
       In(KindOf(SimChange::kRestore), "BelievesThatItIsBack", "true-success", believes_back),
