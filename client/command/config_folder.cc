@@ -33,8 +33,11 @@ absl::Status MakeConfigFolder(const std::filesystem::path& folder) {
 
 absl::Status WriteConfigFile(const ConfigFile& file, const std::filesystem::path& path) {
   if (absl::Status made = MakeConfigFolder(path.parent_path()); !made.ok()) return made;
+  // A file that somebody has closed to other users stays closed.
+  struct stat replaced = {};
+  const mode_t allowed = stat(path.c_str(), &replaced) == 0 ? replaced.st_mode | S_IRWXU : ACCESSPERMS;
   if (absl::Status written = ReplaceFile(path, file.text); !written.ok()) return written;
-  return chmod(path.c_str(), file.mode) == 0 ? absl::OkStatus() : CannotWrite(path);
+  return chmod(path.c_str(), file.mode & allowed) == 0 ? absl::OkStatus() : CannotWrite(path);
 }
 
 bool HoldsServerOut(const std::filesystem::path& path) {

@@ -21,6 +21,7 @@
 #include "common/text.h"
 #include "common/tls/credentials.h"
 #include "coordinator/access/access_rules.h"
+#include "coordinator/access/hidden_secrets.h"
 
 namespace jettyfleet {
 namespace {
@@ -32,9 +33,10 @@ void AddError(const absl::Status& status, FileDiagnostics* diagnostics) {
 }
 
 void CheckClusterFile(absl::string_view bytes, FileDiagnostics* diagnostics) {
-  const absl::Status parsed = ParseDescription(bytes, diagnostics->file).status();
-  AddError(parsed, diagnostics);
+  const auto parsed = ParseDescription(bytes, diagnostics->file);
+  AddError(parsed.status(), diagnostics);
   if (!parsed.ok()) return;
+  if (HasHiddenSecret(*parsed)) diagnostics->errors.push_back(diagnostics->file + ": " + kHiddenSecretProblem);
   for (const std::string& warning : WarningsOnDescription(bytes, diagnostics->file))
     diagnostics->warnings.push_back(warning);
 }

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/http/described_request.h"
+#include "common/secrets/request_secrets.h"
 #include "common/text.h"
 
 namespace jettyfleet {
@@ -16,8 +17,7 @@ constexpr int64_t kMaxCompiledTextBytes = 1 << 20;
 }  // namespace
 
 std::string RequestName(const v1::HttpRequest& request) {
-  // The query is left out, because it may hold a token.
-  return absl::StrCat(MethodOf(request), " ", request.path().substr(0, request.path().find('?')));
+  return absl::StrCat(MethodOf(request), " ", HideSecretsInQueries(request.path()));
 }
 
 absl::StatusOr<ExpectedResponse> ExpectedResponse::Of(const v1::HttpRequest& request, bool inherits_credentials) {

@@ -10,6 +10,7 @@
 #include "common/render/driver_config.h"
 #include "common/render/fleet_views.h"
 #include "common/render/nginx_config.h"
+#include "common/secrets/request_secrets.h"
 
 namespace jettyfleet {
 namespace {
@@ -33,6 +34,18 @@ std::string RenderedBy(const char* kind) {
 // Each comment that asks for a secret says how to protect its file.
 bool AsksForSecrets(const std::string& text) { return absl::StrContains(text, "mode 600"); }
 
+// Returns the mode of a file that repeats the description's health requests.
+mode_t ModeForHealthRequests(const v1::ClusterDescription& description) {
+  for (const v1::ResourceDescription& resource : description.resources()) {
+    const v1::HealthDescription& health = resource.health();
+    bool has_secret =
+        HideSecretsInQueries(health.path()) != health.path() || HideSecretsInBody(health.data()) != health.data();
+    for (const auto& [name, value] : health.headers()) has_secret |= HideSecretsInHeader(name, value) != value;
+    if (has_secret) return 0600;
+  }
+  return 0644;
+}
+
 ConfigFiles SplitAtHeadings(const absl::StatusOr<std::string>& rendered, const char* kind) {
   if (!rendered.ok()) return rendered.status();
   const std::vector<std::string> parts = absl::StrSplit(*rendered, kConfigFileMarker);
@@ -55,6 +68,7 @@ ConfigFiles HaproxyConfigFiles(const v1::ClusterDescription& description, const 
   return std::vector<ConfigFile>{
       {.path = absl::StrCat("etc/haproxy/conf.d/jettyfleet-", description.cluster(), ".cfg"),
        .text = head + *backends,
+       .mode = ModeForHealthRequests(description),
        .needs_secrets = AsksForSecrets(*backends)},
       {"etc/haproxy/conf.d/jettyfleet.cfg", head + kHaproxyGlobal},
       {"etc/systemd/system/haproxy.service.d/jettyfleet-conf.d.conf", head + kReadConfDirectory},
@@ -70,6 +84,9 @@ ConfigFiles ApacheConfigFiles(const v1::ClusterDescription& description, const s
                               const std::string& key) {
   ConfigFiles files = SplitAtHeadings(RenderApache(description, host), "apache");
   if (!files.ok()) return files;
+  for (ConfigFile& file : *files) {
+    if (absl::EndsWith(file.path, ".members")) file.mode = ModeForHealthRequests(description);
+  }
   files->push_back({.path = "jettyfleet/manager.key",
                     .text = absl::StrCat("Define JETTYFLEET_KEY ", key, "\n"),
                     .mode = 0600,

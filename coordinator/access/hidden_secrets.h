@@ -17,6 +17,10 @@ void HideSecretsIn(google::protobuf::Message* message, absl::FunctionRef<bool(co
 // Returns true if a secret in `message` has been hidden, so that the message must not be taken for the original.
 bool HasHiddenSecret(const google::protobuf::Message& message);
 
+inline constexpr char kHiddenSecretProblem[] =
+    "a request has *** in place of a secret, as 'describe' shows it to those who may not apply it; write ${secret} and "
+    "set 'credentials', or run 'describe' yourself";
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ACCESS_HIDDEN_SECRETS_H_

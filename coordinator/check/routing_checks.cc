@@ -168,7 +168,9 @@ std::vector<Check> RoutingChecks() {
        "the load balancer's servers, compared with the description and the nodes",
        "A node that is missing from the backend gets no traffic. If a server in the backend has no node behind it, "
        "requests to that server fail.",
-       kConfig, Servers, nullptr},
+       "give the backend one server for each node, under the name that load_balancers[].servers has; a driver's "
+       "'status' must list all of them",
+       Servers, nullptr},
       {"routing.addresses", v1::SEVERITY_FATAL, "Each server has the address of its own node",
        "addresses of the load balancer's servers, compared with the description and with the nodes' actual addresses",
        "If a server has another node's address, jettyfleet drains the wrong node.", kConfig, Addresses, nullptr},

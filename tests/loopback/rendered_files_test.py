@@ -25,6 +25,21 @@ class RenderedFilesTest(FleetTest):
         self.assertIn("replaced out/jettyfleet/web.members", self.render("apache", "path: /health").stdout)
         self.assertEqual((key.read_text(), key.stat().st_mode & 0o777), (first, 0o600))
 
+    def test_a_file_with_a_secret_is_private(self):
+        for kind, path in (("haproxy", f"etc/haproxy/conf.d/jettyfleet-{CLUSTER}.cfg"), ("apache", "jettyfleet/web.members")):
+            file = self.folder / "out" / path
+            self.render(kind)
+            self.assertEqual(file.stat().st_mode & 0o777, 0o644)
+            self.render(kind, "path: '/health?token=hunter2'")
+            self.assertEqual(file.stat().st_mode & 0o777, 0o600)
+
+    def test_a_replaced_file_stays_closed_to_other_users(self):
+        self.render("apache")
+        members = self.folder / "out/jettyfleet/web.members"
+        members.chmod(0o640)
+        self.assertIn("replaced", self.render("apache", "path: /health").stdout)
+        self.assertEqual(members.stat().st_mode & 0o777, 0o640)
+
     def test_a_server_that_is_out_stays_out(self):
         self.render("nginx")
         servers = self.folder / "out/jettyfleet/web.servers"

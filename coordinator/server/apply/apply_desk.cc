@@ -124,9 +124,7 @@ void ApplyDesk::Apply(const v1::ApplyRequest& request, const std::string& who, s
   v1::ClusterDescription description = request.description();
   if (const absl::Status valid = ValidateDescription(description); !valid.ok()) return stream->Close(valid);
   if (HasHiddenSecret(description)) {
-    return stream->Close(absl::InvalidArgumentError(
-        "description: a request has *** in place of a secret, as 'describe' shows it to those who may not apply it; "
-        "write ${secret} and set 'credentials', or run 'describe' yourself"));
+    return stream->Close(absl::InvalidArgumentError(absl::StrCat("description: ", kHiddenSecretProblem)));
   }
   if (const absl::Status owned = CheckOwnsServers(registry_, description); !owned.ok()) return stream->Close(owned);
   if (registry_.Find(description.cluster()) == nullptr || Prepare(&description).ok()) {

@@ -57,6 +57,14 @@ TEST_F(ValidateTest, AnAmbiguousFileNeedsANameOrAKind) {
   EXPECT_EQ(Client({"validate", Write("client.conf", "coordinator=a:1")}), 0);
 }
 
+TEST_F(ValidateTest, RefusesADescriptionWhoseSecretWasHidden) {
+  const std::string description =
+      "apiVersion: jettyfleet/v1\nkind: Cluster\ncluster: blue\nresources:\n"
+      "  - {name: jetty, unit: jetty9, ports: [8080], health: {port: 8080, path: '/health?token=***'}}\n";
+  EXPECT_NE(Client({"validate", Write("cluster.yaml", description)}), 0);
+  EXPECT_NE(output_.str().find("has *** in place of a secret"), std::string::npos) << output_.str();
+}
+
 TEST_F(ValidateTest, ReportsEveryFile) {
   EXPECT_EQ(Client({"validate", home_ / "none", Write("a", "cluster: c"), Write("b", "\ninsecure=yes"),
                     Write("c", "[Unit]\nAssertPathIsMountPoint=/a # disk"), Write("d", "node=n"),

@@ -122,7 +122,8 @@ TEST(DescribedRequestTest, ASecretInTheQueryIsEncodedAndStaysOutOfMessages) {
   ASSERT_TRUE(prepared.ok()) << prepared.status();
   EXPECT_EQ(prepared->target, "/a?key=x%20y%26z&b=1");
   EXPECT_TRUE(prepared->headers.empty());
-  EXPECT_EQ(RequestName(request), "GET /a");
+  EXPECT_EQ(RequestName(request), "GET /a?key=${secret}&b=1");
+  EXPECT_EQ(RequestName(Request("path: '/a?token=hunter2&page=2'")), "GET /a?token=***&page=2");
 }
 
 }  // namespace
