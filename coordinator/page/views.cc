@@ -5,22 +5,27 @@
 #include <tuple>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
+#include "common/deployments.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
 #include "common/render/html.h"
 #include "common/render/operation_views.h"
 #include "common/render/wait_view.h"
+#include "coordinator/page/operations_table.h"
+#include "coordinator/page/rollout_progress.h"
 
 namespace jettyfleet {
 namespace {
 
 // More rows than anybody reads; a search finds the others.
 constexpr std::size_t kMostRows = 200;
+constexpr std::size_t kOperationsOnClusterPage = 10;
 
 std::string Heading(absl::string_view text) { return absl::StrCat("<h1>", HtmlText(text), "</h1>\n"); }
 
@@ -37,22 +42,25 @@ std::string IfAny(const Table& table, absl::string_view caption) {
 }
 
 // The states are in the order in which the first page lists clusters.
-enum class Condition { kUnhealthy, kUnknown, kAsPlanned, kHealthy };
+enum class Condition { kUnhealthy, kUnknown, kUnfinished, kAsPlanned, kHealthy };
 
 Condition ConditionOf(const v1::ClusterStatus& cluster) {
-  if (cluster.healthy() == v1::ANSWER_YES) return Condition::kHealthy;
-  if (!cluster.planned().empty() && Troubles(cluster).empty()) return Condition::kAsPlanned;
+  const bool is_unfinished = absl::c_any_of(cluster.releases(), IsUnfinished);
+  if (cluster.healthy() == v1::ANSWER_YES) return is_unfinished ? Condition::kUnfinished : Condition::kHealthy;
+  if (!cluster.planned().empty() && Troubles(cluster).empty()) {
+    return is_unfinished ? Condition::kUnfinished : Condition::kAsPlanned;
+  }
   return cluster.healthy() == v1::ANSWER_NO ? Condition::kUnhealthy : Condition::kUnknown;
 }
 
-bool HasAll(const std::vector<Cell>& row, const std::vector<std::string>& words) {
-  std::string text;
+bool HasAll(const std::vector<Cell>& row, const std::string& operation_id, const std::vector<std::string>& words) {
+  std::string text = absl::StrCat(absl::AsciiStrToLower(operation_id), " ");
   for (const Cell& cell : row) absl::StrAppend(&text, absl::AsciiStrToLower(cell.text), " ");
   return std::all_of(words.begin(), words.end(),
                      [&text](const std::string& word) { return absl::StrContains(text, word); });
 }
 
-Cell FleetVerdict(std::size_t all, std::size_t bad, std::size_t unknown, std::size_t planned) {
+Cell FleetVerdict(std::size_t all, std::size_t bad, std::size_t unknown, std::size_t unfinished, std::size_t planned) {
   if (all == 0)
     return {"No cluster is known yet: no agent has connected and no description has been applied", Tone::kUnknown};
   if (bad > 0)
@@ -60,6 +68,11 @@ Cell FleetVerdict(std::size_t all, std::size_t bad, std::size_t unknown, std::si
   if (unknown > 0) {
     return {all == 1 ? "The cluster's health is unknown"
                      : absl::StrCat("The health of ", unknown, " of ", all, " clusters is unknown"),
+            Tone::kUnknown};
+  }
+  if (unfinished > 0) {
+    return {absl::StrCat(Count(unfinished, "cluster"), " of ", all, unfinished == 1 ? " has" : " have",
+                         " an unfinished rollout"),
             Tone::kUnknown};
   }
   if (planned > 0) {
@@ -73,26 +86,9 @@ Cell FleetVerdict(std::size_t all, std::size_t bad, std::size_t unknown, std::si
 
 std::string SearchForm(const std::string& search) {
   return absl::StrCat(
-      "<form action=\"/\" role=\"search\"><label for=\"search\">Find clusters by name, label or problem</label> "
-      "<input id=\"search\" name=\"search\" type=\"search\" maxlength=\"200\" value=\"",
+      "<form action=\"/\" role=\"search\"><label for=\"search\">Find clusters by name, label, release or problem"
+      "</label> <input id=\"search\" name=\"search\" type=\"search\" maxlength=\"200\" value=\"",
       HtmlText(search), "\"> <button>Find</button></form>\n");
-}
-
-Table OperationsTable(const v1::ListOperationsResponse& operations, absl::Time now) {
-  Table table({{"OPERATION"}, {"CLUSTER"}, {"WHAT"}, {"RESULT"}, {"BEGAN"}, {"TOOK"}, {"BY"}, {"WHY"}});
-  for (auto report = operations.operations().rbegin(); report != operations.operations().rend(); ++report) {
-    const Cell state = StateCell(report->state());
-    table.AddRow(
-        {OperationCell(report->id()),
-         {report->spec().cluster(), Tone::kPlain, AddressOf("/cluster/", report->spec().cluster())},
-         {WhatText(report->spec())},
-         {report->reason().empty() ? state.text : absl::StrCat(state.text, ": ", report->reason()), state.tone},
-         {DateTimeText(report->began_at())},
-         {ElapsedText(*report, now)},
-         {report->spec().who()},
-         {report->spec().why()}});
-  }
-  return table;
 }
 
 // What an operation keeps out of service, and how much longer.
@@ -132,16 +128,19 @@ constexpr std::pair<const char*, const char*> kParts[] = {
 
 }  // namespace
 
-PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, const std::string& coordinator) {
+PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, const std::string& coordinator,
+                   const RunningRollouts& rollouts) {
   std::vector<const v1::ClusterStatus*> clusters;
   std::size_t bad = 0;
   std::size_t unknown = 0;
+  std::size_t unfinished = 0;
   std::size_t planned = 0;
   for (const v1::ClusterStatus& cluster : all.clusters()) {
     clusters.push_back(&cluster);
     const Condition condition = ConditionOf(cluster);
     bad += condition == Condition::kUnhealthy ? 1 : 0;
     unknown += condition == Condition::kUnknown ? 1 : 0;
+    unfinished += condition == Condition::kUnfinished ? 1 : 0;
     planned += condition == Condition::kAsPlanned ? 1 : 0;
   }
   std::stable_sort(clusters.begin(), clusters.end(), [](const v1::ClusterStatus* a, const v1::ClusterStatus* b) {
@@ -149,18 +148,18 @@ PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, 
   });
   const std::vector<std::string> words = absl::StrSplit(absl::AsciiStrToLower(search), ' ', absl::SkipWhitespace());
   std::size_t found = 0;
-  Table table(ClustersTable({}).columns());
+  Table table(FleetColumns());
   for (const v1::ClusterStatus* const cluster : clusters) {
     if (words.empty() && found >= kMostRows) {
       ++found;
       continue;
     }
-    std::vector<Cell> row = ClusterRow(*cluster);
-    if (!HasAll(row, words)) continue;
+    std::vector<Cell> row = FleetRow(*cluster, rollouts);
+    if (!HasAll(row, cluster->running_operation(), words)) continue;
     if (++found <= kMostRows) table.AddRow(std::move(row));
   }
   std::string content =
-      absl::StrCat(Heading("Clusters"), Verdict(FleetVerdict(clusters.size(), bad, unknown, planned)));
+      absl::StrCat(Heading("Clusters"), Verdict(FleetVerdict(clusters.size(), bad, unknown, unfinished, planned)));
   // Each part of the answer has them.
   std::set<std::string> troubles;
   for (const std::string& trouble : all.troubles()) troubles.insert(absl::StrCat("The coordinator's ", trouble));
@@ -206,15 +205,17 @@ PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsR
                               "No node agent has connected yet.")),
       HtmlSection("Load balancers", IfAny(LoadBalancersTable(cluster), "Each load balancer and its agent")),
       HtmlSection("Failures", Preformatted(RenderFailures(cluster, /*colour=*/false))),
-      HtmlSection("Drills and rollouts", Or(IfAny(OperationsTable(operations, now), "Newest first"), "None yet.")),
+      HtmlSection("Drills and rollouts",
+                  Or(IfAny(OperationsTable(operations, kOperationsOnClusterPage, now), "Newest first"), "None yet.")),
       "<p><a href=\"", HtmlText(AddressOf("/journal/", cluster.cluster())), "\">Cluster journal</a></p>\n");
   return {absl::StrCat("Cluster ", cluster.cluster()), std::move(content), cluster.cluster()};
 }
 
 PageView OperationsPage(const v1::ListOperationsResponse& operations, absl::Time now) {
-  std::string content = absl::StrCat(
-      Heading("Drills and rollouts"),
-      Or(IfAny(OperationsTable(operations, now), "Newest first"), "None yet. Start one with: jettyfleet drill start"));
+  const Table table = OperationsTable(operations, operations.operations_size(), now);
+  std::string content =
+      absl::StrCat(Heading("Drills and rollouts"),
+                   Or(IfAny(table, "Newest first"), "None yet. Start one with: jettyfleet drill start"));
   if (operations.next() > 0) {
     absl::StrAppend(&content, "<p><a href=\"/operations?before=", operations.next(), "\">Earlier operations</a></p>\n");
   }
@@ -226,6 +227,10 @@ PageView OperationPage(const v1::OperationReport& report, const v1::ClusterStatu
   const bool ended = HasEnded(report.state());
   const bool is_rolling_back = report.has_rollback() && !HasEnded(report.rollback().state());
   std::string content = ReportBody(report, now);
+  if (HasProgressToShow(report)) {
+    // The progress goes between the report's verdict and its list of facts.
+    content.insert(std::min(content.find("<dl>"), content.size()), RolloutProgressHtml(report, cluster, now));
+  }
   if (!ended) {
     absl::StrAppend(&content, HtmlSection("Taken out of service by this operation",
                                           Or(HtmlList(Holds(report.id(), cluster, now)), "Nothing at the moment.")));

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "absl/time/time.h"
+#include "coordinator/page/fleet_row.h"
 #include "proto/fleet.pb.h"
 #include "proto/journal.pb.h"
 #include "proto/operation.pb.h"
@@ -23,7 +24,8 @@ struct PageView {
 
 // Every cluster, the worst first, as far as all words of `search` are in its row. `all` are summaries.
 // `coordinator`: a line about its hosts, or empty.
-PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, const std::string& coordinator);
+PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, const std::string& coordinator,
+                   const RunningRollouts& rollouts = {});
 // With the newest operations on it.
 PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsResponse& operations, absl::Time now);
 PageView OperationsPage(const v1::ListOperationsResponse& operations, absl::Time now);

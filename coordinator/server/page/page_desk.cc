@@ -11,6 +11,7 @@
 #include "absl/strings/strip.h"
 #include "common/json.h"
 #include "common/log.h"
+#include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/random.h"
 #include "common/render/operation_views.h"
@@ -37,7 +38,8 @@ constexpr std::size_t kMostNamed = 50;
 constexpr std::size_t kShownRecords = 200;
 constexpr uint64_t kReadRecords = 3000;
 constexpr uint64_t kReadOfCluster = 30'000;
-constexpr int kShownOperations = 10;
+// The start page counts the nodes of at most this many rollouts, because the core thread builds their reports.
+constexpr std::size_t kMaxRolloutReports = 50;
 
 // What browsers are told not to do with a page of ours. No Strict-Transport-Security: it would hold for every port of
 // the host.
@@ -263,8 +265,20 @@ std::shared_ptr<const v1::GetStatusResponse> PageDesk::Fleet() {
     all->MergeFrom(page);
   } while (!request.after().empty());
   fleet_at_ = clock_.MonotonicNow();
+  rollouts_ = std::make_shared<RunningRollouts>(ReadRunningRollouts(*all));
   fleet_ = std::move(all);
   return fleet_;
+}
+
+RunningRollouts PageDesk::ReadRunningRollouts(const v1::GetStatusResponse& fleet) const {
+  RunningRollouts rollouts;
+  for (const v1::ClusterStatus& cluster : fleet.clusters()) {
+    if (rollouts.size() == kMaxRolloutReports) break;
+    const std::string& id = cluster.running_operation();
+    if (OperationKindOf(id) != "rollout") continue;
+    if (v1::OperationReport report; sources_.operation(id, &report).ok()) rollouts[id] = std::move(report);
+  }
+  return rollouts;
 }
 
 void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, const Answered& answered) {
@@ -276,9 +290,8 @@ void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, con
   }
   Show(
       who,
-      [fleet = std::move(fleet), search = address.Query("search"), coordinator = sources_.coordinator()] {
-        return FleetPage(*fleet, search, coordinator);
-      },
+      [fleet = std::move(fleet), search = address.Query("search"), coordinator = sources_.coordinator(),
+       rollouts = rollouts_] { return FleetPage(*fleet, search, coordinator, *rollouts); },
       answered);
 }
 
@@ -295,8 +308,6 @@ void PageDesk::ShowCluster(const std::string& who, const std::string& name, cons
   v1::ListOperationsResponse operations;
   const absl::Status read = sources_.operations(wanted, &operations);
   if (!read.ok()) return Refuse(who, read, answered);
-  const int more = operations.operations_size() - kShownOperations;
-  if (more > 0) operations.mutable_operations()->DeleteSubrange(0, more);
   v1::ClusterStatus& cluster = *status.mutable_clusters(0);
   Show(who, std::bind_front(ClusterPage, std::move(cluster), std::move(operations), clock_.WallNow()), answered);
 }

@@ -136,6 +136,7 @@ class PageDesk {
   const v1::PageHolder* HolderOf(const std::string& session);
   // The summaries of all clusters, read once a second at most.
   std::shared_ptr<const v1::GetStatusResponse> Fleet();
+  RunningRollouts ReadRunningRollouts(const v1::GetStatusResponse& fleet) const;
   void Tick();
 
   CoreLoop& core_;
@@ -149,6 +150,8 @@ class PageDesk {
   std::list<Listener> listeners_;
   std::set<std::string> changed_;
   std::shared_ptr<const v1::GetStatusResponse> fleet_;
+  // These reports are read together with `fleet_`.
+  std::shared_ptr<const RunningRollouts> rollouts_;
   absl::Duration fleet_at_ = -absl::InfiniteDuration();  // by the monotonic clock
 };
 
