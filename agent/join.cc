@@ -1,6 +1,7 @@
 #include "agent/join.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <cstdint>
 #include <optional>
@@ -13,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "agent/addresses.h"
+#include "agent/haproxy/configuration.h"
 #include "common/file.h"
 #include "common/pki/certificate.h"
 #include "common/text.h"
@@ -25,6 +27,11 @@ constexpr absl::Duration kBetweenLooks = absl::Milliseconds(200);
 constexpr char kAgent[] = "jettyfleet-agent.service";
 constexpr char kSweep[] = "jettyfleet-sweep.service";
 constexpr absl::string_view kConnected = "connected to coordinator ";
+
+bool IsSocket(const std::string& path) {
+  struct stat about;
+  return stat(path.c_str(), &about) == 0 && S_ISSOCK(about.st_mode);
+}
 
 std::string Quoted(absl::string_view value) { return absl::StrCat("\"", value, "\""); }
 
@@ -74,10 +81,17 @@ std::string WithSetting(const std::string& saved, const std::string& key, const 
 }  // namespace
 
 absl::Status Join::Run(const std::string& path) {
-  const absl::StatusOr<std::string> text = ReadSmallFile(path, kMostHostFileBytes);
+  const absl::StatusOr<std::string> text = path == "-"
+                                               ? ReadDescriptor(STDIN_FILENO, "standard input", kMostHostFileBytes)
+                                               : ReadSmallFile(path, kMostHostFileBytes);
   if (!text.ok()) return text.status();
-  const absl::StatusOr<HostFile> file = ParseHostFile(*text);
+  absl::StatusOr<HostFile> file = ParseHostFile(*text);
   if (!file.ok()) return absl::InvalidArgumentError(absl::StrCat(path, ": ", file.status().message()));
+  if (!file->haproxy_socket.empty() && !IsSocket(file->haproxy_socket)) {
+    const std::string own =
+        ReadHaproxyConfiguration({options_.haproxy_configuration}).value_or(HaproxyConfiguration()).admin_socket;
+    if (IsSocket(own) && CheckSocketPath(own).ok()) file->haproxy_socket = own;
+  }
   const absl::StatusOr<Identity> identity = Check(*file);
   if (!identity.ok())
     return absl::Status(identity.status().code(), absl::StrCat(path, ": ", identity.status().message()));
@@ -130,9 +144,7 @@ absl::Status Join::CheckHost(const Identity& identity, const HostFile& file) {
                      "; use the file that was created for this host, or remove ", options_.settings,
                      " to change this host's identity"));
   }
-  struct stat about;
-  const bool has_socket =
-      file.haproxy_socket.empty() || (stat(file.haproxy_socket.c_str(), &about) == 0 && S_ISSOCK(about.st_mode));
+  const bool has_socket = file.haproxy_socket.empty() || IsSocket(file.haproxy_socket);
   if (identity.role == Role::kAgent) {
     // The cluster may run HAProxy on another node now.
     if (!has_socket) {

@@ -27,6 +27,8 @@ class Join {
     std::string node;
     std::string cluster;
     absl::Duration patience = absl::Seconds(30);  // for the coordinator
+    // The admin socket in this file is used if the one in the host file does not exist.
+    std::string haproxy_configuration = "/etc/haproxy/haproxy.cfg";
   };
 
   // Borrowed; they outlive it. `out` gets a line for each thing that was done.

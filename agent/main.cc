@@ -233,7 +233,7 @@ int main(int argc, char** argv) {
   std::string host_file;
   CLI::App* const join =
       app.add_subcommand("join", "Set up this host from a file created by 'jettyfleet pki hosts'");
-  join->add_option("file", host_file, "This host's .host file")->required();
+  join->add_option("file", host_file, "This host's .host file; - is standard input")->required();
   const CLI::App* const doctor =
       app.add_subcommand("doctor", "Check this host's prerequisites for jettyfleet; changes nothing");
   CLI11_PARSE(app, argc, argv);

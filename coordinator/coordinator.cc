@@ -494,6 +494,7 @@ class Parts final : public Coordinator {
                         agents_,
                         operations_,
                         archives_,
+                        claims_,
                         {.may_start = [this](const v1::DrillSpec& spec) { return judge_.MayStart(spec); },
                          .judge_targets = [this](const v1::DrillSpec& spec) { return judge_.JudgeTargets(spec); }}};
   FreshLook look_{desk_, agents_};

@@ -1,7 +1,6 @@
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -10,13 +9,13 @@
 
 #include "absl/strings/str_cat.h"
 #include "agent/doctor/host_examination.h"
+#include "agent/haproxy/blocking_socket.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
 namespace {
 
 constexpr absl::Duration kLongestCommand = absl::Seconds(10);
-constexpr std::size_t kMostAnswer = 64 << 10;
 constexpr timeval kPatience = {.tv_sec = 3, .tv_usec = 0};
 
 // Also of connecting, where nobody says that the port is closed.
@@ -46,36 +45,12 @@ absl::Status Reach(const std::string& host_and_port) {
   return absl::UnavailableError(error == EINPROGRESS ? "no response within 3 s" : std::strerror(error));
 }
 
-std::string AskHaproxy(const std::string& path, const std::string& command, std::string* error) {
-  sockaddr_un address = {};
-  address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof address.sun_path) {
-    *error = "its path is too long";
-    return "";
-  }
-  std::memcpy(address.sun_path, path.data(), path.size());
-  const UniqueFd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  SetPatience(fd);
-  const std::string line = absl::StrCat(command, "\n");
-  if (connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) < 0 ||
-      write(fd.get(), line.data(), line.size()) != static_cast<ssize_t>(line.size())) {
-    *error = std::strerror(errno);
-    return "";
-  }
-  std::string answer;
-  char piece[4096];
-  for (ssize_t got = 0; answer.size() < kMostAnswer && (got = read(fd.get(), piece, sizeof piece)) > 0;) {
-    answer.append(piece, static_cast<std::size_t>(got));
-  }
-  return answer;
-}
-
 }  // namespace
 
 HostHands RealHands() {
   return {.run = [](const std::vector<std::string>& argv) { return RunCommand(argv, kLongestCommand); },
           .reach = Reach,
-          .ask_haproxy = AskHaproxy,
+          .ask_haproxy = AskHaproxyAndWait,
           .java_listeners = [] { return ListenersByUnit(FindJavaProcesses()); }};
 }
 

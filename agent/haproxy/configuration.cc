@@ -113,9 +113,33 @@ absl::Duration UserTimeoutOf(const Words& server_line, const HaproxyBackend& bac
   return own.empty() ? backend.default_user_timeout : TimeOf(own);
 }
 
+void ReadCheckRequest(const Words& words, const std::string& argument, HaproxyBackend* backend) {
+  if (words[0] == "option" && argument == "httpchk" && words.size() > 2) {
+    // The path follows the method, if there is one.
+    backend->check_path = words[words.size() > 3 ? 3 : 2];
+  } else if (words[0] == "http-check" && argument == "send" && !WordAfter(words, "uri").empty()) {
+    backend->check_path = WordAfter(words, "uri");
+  } else if (words[0] == "http-check" && argument == "expect" && !absl::c_linear_search(words, "!")) {
+    if (!absl::SimpleAtoi(WordAfter(words, "status"), &backend->check_status)) backend->check_status = 0;
+  }
+}
+
+void ReadClientSide(const Words& words, const std::string& argument, HaproxyBackend* section) {
+  if (words[0] == "bind") {
+    for (const absl::string_view address : absl::StrSplit(argument, ','))
+      section->binds[std::string(address)] = absl::c_linear_search(words, "ssl");
+  } else if (words[0] == "default_backend") {
+    section->default_backend = argument;
+  } else if (absl::c_linear_search(words, "redirect") && WordAfter(words, "scheme") == "https") {
+    section->redirects_to_https = true;
+  }
+}
+
 void ReadDirective(const Words& words, HaproxyBackend* backend) {
   const std::string& name = words[0];
   const std::string argument = words.size() > 1 ? words[1] : "";
+  ReadCheckRequest(words, argument, backend);
+  ReadClientSide(words, argument, backend);
   backend->directives.insert(name == "option" ? absl::StrCat("option ", argument) : name);
   if (name == "no" && argument == "option") {
     backend->directives.erase(absl::StrCat("option ", WordAfter(words, "option")));
@@ -184,6 +208,8 @@ HaproxyConfiguration ParseHaproxyConfiguration(absl::string_view text) {
       section = &(defaults[name] = std::move(inherited));
     } else if (words[0] == "backend" || words[0] == "listen") {
       section = &(configuration.backends[name] = defaults[parent.empty() ? last_defaults : parent]);
+    } else if (words[0] == "frontend") {
+      section = &(configuration.frontends[name] = defaults[parent.empty() ? last_defaults : parent]);
     }
   }
   return configuration;

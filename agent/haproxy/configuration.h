@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <cstdint>
 #include <map>
 #include <set>
 #include <string>
@@ -30,12 +31,21 @@ struct HaproxyBackend {
   absl::Duration default_user_timeout;
   // This maps each server's name to its `tcp-ut`, or to zero if it has none.
   std::map<std::string, absl::Duration> user_timeouts;
+  // Its health check requests this path and expects this status. They are empty and 0 if the file does not say.
+  std::string check_path;
+  uint32_t check_status = 0;
+  // The remaining members are about the side of the clients, which a `frontend` or `listen` section has.
+  // This maps the address of each `bind`, such as ":80", to whether it speaks TLS.
+  std::map<std::string, bool> binds;
+  std::string default_backend;
+  bool redirects_to_https = false;
 };
 
 struct HaproxyConfiguration {
   // This is the first `stats socket` in the file system, or empty if there is none.
   std::string admin_socket;
   std::map<std::string, HaproxyBackend> backends;
+  std::map<std::string, HaproxyBackend> frontends;
 };
 
 // Lines that it does not understand are skipped. It does not evaluate `.if` blocks or environment variables.

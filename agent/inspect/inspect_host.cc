@@ -19,6 +19,7 @@
 #include "agent/addresses.h"
 #include "agent/guarded/credentials.h"
 #include "agent/guarded/guarded_path.h"
+#include "agent/inspect/balancer/backends.h"
 #include "agent/inspect/balancer/balancer_setup.h"
 #include "agent/inspect/digest/as_pushed.h"
 #include "agent/inspect/digest/digest_cache.h"
@@ -292,7 +293,11 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
     *inspection.add_resources() = std::move(resources[i].inspection);
   }
 
-  if (asked.balancer()) *inspection.mutable_balancer() = ReadBalancerSetup(ReadUnit("haproxy"));
+  if (asked.balancer()) {
+    const UnitState haproxy = ReadUnit("haproxy");
+    *inspection.mutable_balancer() = ReadBalancerSetup(haproxy);
+    if (asked.backends()) ReadBackends(haproxy, inspection.mutable_balancer());
+  }
   for (const v1::Inspection& part : {host.get(), cluster.get()}) {
     inspection.MergeFrom(part);
     if (!part.error().empty()) problems.push_back(part.error());

@@ -10,9 +10,13 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "common/archive/archive_content.h"
 #include "common/archive/archive_reader.h"
 #include "common/archive/release_kind.h"
@@ -37,6 +41,7 @@ struct ArchiveSurvey {
   bool has_index_page = false;
   bool has_manifest = false;
   bool has_main_class = false;
+  std::string manifest_version;
   std::string inner_archive;
   std::string inner_application;
 };
@@ -70,6 +75,16 @@ bool EndsAsAZip(int fd) {
   return comment + length <= tail.size() && tail.find_first_not_of('\0', comment + length) == std::string::npos;
 }
 
+// A blank line ends the main section of a manifest, and a line that begins with a space continues the one before.
+std::string ImplementationVersionIn(const std::string& manifest) {
+  const std::string unfolded = absl::StrReplaceAll(absl::StrReplaceAll(manifest, {{"\r\n", "\n"}}), {{"\n ", ""}});
+  for (absl::string_view line : absl::StrSplit(unfolded, '\n')) {
+    if (line.empty()) break;
+    if (absl::ConsumePrefix(&line, "Implementation-Version:")) return std::string(absl::StripAsciiWhitespace(line));
+  }
+  return "";
+}
+
 ArchiveSurvey Survey(int fd) {
   ArchiveSurvey survey;
   ArchiveReader reader(fd);
@@ -90,6 +105,7 @@ ArchiveSurvey Survey(int fd) {
   });
   survey.is_zip = read.ok() && survey.files > 0 && EndsAsAZip(fd);
   survey.has_main_class = absl::StrContains(manifest, "Main-Class:");
+  survey.manifest_version = ImplementationVersionIn(manifest);
   return survey;
 }
 
@@ -197,9 +213,9 @@ absl::Status CheckOtherFile(const std::string& path, const std::string& head) {
   return absl::InvalidArgumentError(absl::StrCat(path, " ", problem, "; to deploy it as it is, add --kind file"));
 }
 
-absl::StatusOr<CheckedRelease> FileIfOk(const absl::Status& checked) {
+absl::StatusOr<CheckedRelease> FileIfOk(const absl::Status& checked, const ArchiveSurvey& survey) {
   if (!checked.ok()) return checked;
-  return CheckedRelease();
+  return CheckedRelease{.manifest_version = survey.manifest_version};
 }
 
 }  // namespace
@@ -212,8 +228,8 @@ absl::StatusOr<CheckedRelease> CheckRelease(int fd, const std::string& path, v1:
   if (stated == v1::RELEASE_KIND_TREE) return CheckTree(fd, path, *head, /*is_stated=*/true);
 
   const ArchiveSurvey survey = Survey(fd);
-  if (IsWarPath(path)) return FileIfOk(CheckSurveyedWar(path, *head, survey));
-  if (IsJarPath(path)) return FileIfOk(survey.is_zip ? absl::OkStatus() : NotAZip(path, *head, survey));
+  if (IsWarPath(path)) return FileIfOk(CheckSurveyedWar(path, *head, survey), survey);
+  if (IsJarPath(path)) return FileIfOk(survey.is_zip ? absl::OkStatus() : NotAZip(path, *head, survey), survey);
   if (survey.is_zip) {
     const bool has_launcher = !absl::StartsWith(*head, "PK");
     if (survey.has_web_inf || survey.has_manifest || survey.has_index_page || has_launcher) return CheckedRelease();
@@ -222,7 +238,7 @@ absl::StatusOr<CheckedRelease> CheckRelease(int fd, const std::string& path, v1:
   }
   const bool is_named_as_tree = HasSuffix(path, {".zip", ".tar", ".gz", ".tgz", ".xz", ".txz", ".bz2", ".zst", ".7z"});
   if (survey.is_zip || survey.is_tar || is_named_as_tree) return CheckTree(fd, path, *head, /*is_stated=*/false);
-  return FileIfOk(CheckOtherFile(path, *head));
+  return FileIfOk(CheckOtherFile(path, *head), survey);
 }
 
 absl::Status CheckWar(int fd, const std::string& name) {

@@ -15,6 +15,8 @@ struct CheckedRelease {
   v1::ReleaseKind kind = v1::RELEASE_KIND_FILE;
   // These files and directories of a tree's archive will not be deployed.
   std::vector<std::string> left_out;
+  // This is the Implementation-Version in the manifest of a WAR or jar. It is empty if there is none.
+  std::string manifest_version;
 };
 
 // Decides by the content of `fd` and by the suffix of `path`, unless `stated` names a kind. A stated file is accepted

@@ -203,6 +203,16 @@ void EmitRecover(YAML::Emitter& out, const Message& message) {
   out << YAML::EndMap;
 }
 
+constexpr YamlWord kOnFailures[] = {
+    {"rollback", v1::ON_FAILURE_ROLLBACK}, {"pause", v1::ON_FAILURE_PAUSE}, {"stop", v1::ON_FAILURE_STOP}};
+constexpr YamlKey kDeploy[] = {
+    {.key = "canary"},
+    {.key = "pause_after_canaries"},
+    {.key = "bake", .needs_unit = true},
+    {.key = "max_unavailable", .not_zero = "must be 1 to 16"},
+    {.key = "on_failure", .words = kOnFailures},
+};
+
 constexpr YamlKey kResource[] = {
     {.key = "name", .usual = nullptr},
     {.key = "unit", .usual = nullptr},
@@ -214,6 +224,7 @@ constexpr YamlKey kResource[] = {
     {.key = "health", .usual = nullptr, .keys = kHealth},
     {.key = "ready_for_next", .keys = kReadyForNext, .flow = true},
     {.key = "smoke_test", .keys = kSmokeTest},
+    {.key = "deploy", .keys = kDeploy, .flow = true},
     {.key = "report_only", .flow = true, .may_be_empty = true},
     {.key = "min_serving", .usual = "1"},
     {.key = "migration_threshold",

@@ -133,6 +133,13 @@ void CheckConfiguration(const Spot& at, const v1::ResourceDescription& resource)
   }
 }
 
+void CheckDeployDefaults(const Spot& at, const v1::DeployDefaults& defaults) {
+  constexpr uint32_t kMostAtOnce = 16;
+  CheckRange(at["canary"], defaults.canary(), 0, kMostAtOnce);
+  CheckRange(at["max_unavailable"], defaults.max_unavailable(), 0, kMostAtOnce);
+  CheckDuration(at["bake"], defaults.bake(), absl::ZeroDuration(), absl::Hours(1), absl::Seconds(1));
+}
+
 void CheckParallelSafe(const Spot& at, const v1::ParallelSafe& word) {
   CheckText(at["by"], word.by());
   CheckDate(at["date"], word.date());
@@ -162,6 +169,7 @@ void CheckResource(const Spot& at, const v1::ResourceDescription& resource, int 
     CheckSeconds(at["ready_for_next.within"], resource.ready_for_next().within());
   }
   if (resource.has_smoke_test()) CheckSmokeTest(at["smoke_test"], resource);
+  if (resource.has_deploy()) CheckDeployDefaults(at["deploy"], resource.deploy());
   for (const std::string& status : resource.report_only()) {
     if (status != "3xx" && status != "4xx") {
       at["report_only"].Fail("may list only 3xx and 4xx; no other class of responses can be exempted");

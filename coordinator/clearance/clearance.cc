@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "common/archive/release_version.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 
@@ -47,14 +48,6 @@ Clearance MayHaveClients(const NodeEvidence& evidence) {
   if (evidence.is_healthy != v1::ANSWER_YES) return Lacking(Clearance::Missing::kHealth);
   return {.missing = Clearance::Missing::kTest,
           .test_at = last == nullptr ? absl::InfinitePast() : last->ended_at + kSmokeRetryDelay};
-}
-
-bool IsSameVersion(absl::string_view one, absl::string_view other) {
-  const auto number = [](absl::string_view version) {
-    const bool is_tag = version.size() > 1 && absl::ascii_tolower(version[0]) == 'v' && absl::ascii_isdigit(version[1]);
-    return is_tag ? version.substr(1) : version;
-  };
-  return number(one) == number(other);
 }
 
 v1::Answer ShowsVersion(const HostView& host, const v1::ResourceDescription& resource, const std::string& version) {

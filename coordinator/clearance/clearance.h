@@ -56,9 +56,6 @@ Clearance MayHaveClients(const NodeEvidence& evidence);
 // Returns whether the health page shows `version`. The answer is YES if no version is expected or can be seen.
 v1::Answer ShowsVersion(const HostView& host, const v1::ResourceDescription& resource, const std::string& version);
 
-// Returns true if the versions differ at most by a leading "v", as a tag and the number in the application do.
-bool IsSameVersion(absl::string_view one, absl::string_view other);
-
 // Returns true if the last attempt is final: the agent has given a verdict or refused, or has failed to answer too
 // often.
 bool AreAttemptsOver(const std::vector<SmokeAttempt>& attempts);

@@ -28,8 +28,13 @@ bool Has(const HostView& host, const std::string& address) {
   return std::any_of(own.begin(), own.end(), [&](const std::string& one) { return SameIpAddress(one, address); });
 }
 
-// The node with the address that the load balancer on `balancer` uses, by its own agent or as described; empty: none is
-// known.
+bool TellsAddresses(const ClusterView& view, const std::string& node) {
+  const auto host = view.nodes.find(node);
+  return host != view.nodes.end() && host->second.connected && !host->second.report.balancer().addresses().empty();
+}
+
+}  // namespace
+
 std::string NodeAt(const ClusterView& view, const std::string& balancer, const std::string& address) {
   if (IsLoopback(address)) return view.nodes.contains(balancer) ? balancer : "";
   for (const auto& [name, host] : view.nodes) {
@@ -40,13 +45,6 @@ std::string NodeAt(const ClusterView& view, const std::string& balancer, const s
   }
   return "";
 }
-
-bool TellsAddresses(const ClusterView& view, const std::string& node) {
-  const auto host = view.nodes.find(node);
-  return host != view.nodes.end() && host->second.connected && !host->second.report.balancer().addresses().empty();
-}
-
-}  // namespace
 
 bool IsIpAddress(const std::string& text) { return !BytesOf(text).empty(); }
 

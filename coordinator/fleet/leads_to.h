@@ -16,6 +16,10 @@ bool IsIpAddress(const std::string& text);
 // The same IP address, however each is written.
 bool SameIpAddress(const std::string& a, const std::string& b);
 
+// The node with the address that the load balancer on `balancer` uses, by its own agent or as described; empty: none is
+// known.
+std::string NodeAt(const ClusterView& view, const std::string& balancer, const std::string& address);
+
 // YES: the server of the load balancer on `balancer` leads to `node`, by the described address, or else by those that
 // the nodes' agents have found. An older agent tells none: then only another node's address speaks against it.
 Serving LeadsTo(const ClusterView& view, const std::string& balancer, const v1::LbServerFact& server,

@@ -1,4 +1,3 @@
-#include "common/health_headers.h"
 #include "coordinator/plan/describe.h"
 
 #include <algorithm>
@@ -7,11 +6,14 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
+#include "absl/strings/strip.h"
 #include "common/description/validate.h"
+#include "common/health_headers.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/health_request.h"
@@ -120,14 +122,47 @@ class Describer {
   }
 
   void AddUnitOutsideCluster() {
-    const std::set<std::string> units = UnitsOutsideCluster();
+    std::set<std::string> units = UnitsOutsideCluster();
+    const bool runs = !units.empty();
+    if (!runs) units = UnusedJettyUnits();
     if (units.size() != 1) return;
     const std::string& unit = *units.begin();
     outside_.set_id(absl::StrReplaceAll(unit, {{"@", "-"}}));
     outside_.set_type(unit);
     jettys_.push_back(&outside_);
-    Remark(absl::StrCat(unit, ".service runs outside the cluster, on ", absl::StrJoin(NodesWithJava(java_, unit), ", "),
+    const std::string where =
+        runs ? absl::StrCat("runs outside the cluster, on ", absl::StrJoin(NodesWithJava(java_, unit), ", "))
+             : "is installed, but is no resource of the cluster yet";
+    Remark(absl::StrCat(unit, ".service ", where,
                         ". Check that this unit is your application. 'jettyfleet plan' shows what would be created"));
+  }
+
+  std::set<std::string> NodesWithUnit(const std::string& unit) const {
+    std::set<std::string> nodes;
+    for (const auto& [node, host] : view_.nodes) {
+      const v1::UnitFact* const fact = FindBy(host.report.units(), &v1::UnitFact::unit, unit + ".service");
+      if (host.connected && fact != nullptr && fact->load_state() == "loaded") nodes.insert(node);
+    }
+    return nodes;
+  }
+
+  // Returns the Jetty units that the nodes have, unless the cluster has a resource for one.
+  std::set<std::string> UnusedJettyUnits() const {
+    if (absl::c_any_of(cib_.primitives(), [this](const auto& one) { return IsJetty(one, wanted_); })) return {};
+    std::set<std::string> units;
+    for (const auto& [node, host] : view_.nodes) {
+      for (const v1::UnitFact& fact : host.report.units()) {
+        const std::string unit(absl::StripSuffix(fact.unit(), ".service"));
+        const bool is_jetty = absl::StartsWith(unit, "jetty") && !absl::StartsWith(unit, "jettyfleet");
+        if (is_jetty && !absl::EndsWith(unit, "@") && !NodesWithUnit(unit).empty()) units.insert(unit);
+      }
+    }
+    return units;
+  }
+
+  void RemarkOnGuess(const std::string& resource, bool includes_port, std::string remark) {
+    result_.guesses[resource] = {includes_port, OneLine(remark)};
+    Remark(std::move(remark));
   }
 
   void RemarkOnOtherJava() {
@@ -141,7 +176,8 @@ class Describer {
   }
 
   void PlanInspection(const v1::ResourceDescription& resource) {
-    const std::set<std::string> nodes = NodesWithJava(java_, resource.unit());
+    std::set<std::string> nodes = NodesWithJava(java_, resource.unit());
+    if (nodes.empty() && is_outside()) nodes = NodesWithUnit(resource.unit());
     if (nodes.empty()) return;
     v1::InspectedResource* const asked = result_.inspections[*nodes.begin()].add_resources();
     asked->set_resource(resource.name());
@@ -269,8 +305,9 @@ class Describer {
     }
     if (resource->ports().empty()) return;
     SetUsualHealth(resource);
-    Remark(absl::StrCat(jetty.id(), ": health path / and status 200 on port ", resource->ports(0),
-                        " are guesses; check them (curl http://NODE:", resource->ports(0), "/)"));
+    RemarkOnGuess(resource->name(), /*includes_port=*/false,
+                  absl::StrCat(jetty.id(), ": health path / and status 200 on port ", resource->ports(0),
+                               " are guesses; check them (curl http://NODE:", resource->ports(0), "/)"));
   }
 
   // Agents find out; load balancers have to be told. Where some nodes speak plain text nothing can be said for all.
@@ -300,9 +337,10 @@ class Describer {
     while (!taken->insert(port).second) ++port;
     resource->add_ports(port);
     SetUsualHealth(resource);
-    Remark(absl::StrCat(resource->name(), ": port ", port, " and the health check http://NODE:", port,
-                        "/ with status 200 are guesses, because no port of ", resource->unit(),
-                        " was found; check them before you apply this description"));
+    RemarkOnGuess(resource->name(), /*includes_port=*/true,
+                  absl::StrCat(resource->name(), ": port ", port, " and the health check http://NODE:", port,
+                               "/ with status 200 are guesses, because no port of ", resource->unit(),
+                               " was found; check them before you apply this description"));
   }
 
   static void SetUsualHealth(v1::ResourceDescription* resource) {

@@ -22,6 +22,13 @@ struct DescribeResult {
   std::vector<std::string> remarks;
   // These inspections, by node, find the releases of resources that the stored description does not have.
   std::map<std::string, v1::Inspect> inspections;
+  struct Guess {
+    bool includes_port = false;
+    // This entry of `remarks` says so.
+    std::string remark;
+  };
+  // The health checks of these resources are guesses, which a load balancer's own check may replace.
+  std::map<std::string, Guess> guesses;
 };
 
 // Describes each "systemd:jetty..." primitive in the CIB of the DC with quorum, under its own id. What a CIB does not
@@ -29,7 +36,7 @@ struct DescribeResult {
 // else from what the unit was seen to bind, or a guess that a remark calls one. Believes the view: that it is fresh is
 // for the caller to see to.
 // Without such a primitive or a stored one, it describes those whose unit is among `java`, and without any of these the
-// only such unit that runs outside the cluster.
+// only such unit that runs outside the cluster, or else the only Jetty unit that is installed.
 // Unavailable: no DC with quorum, or its CIB is not known. NotFound: no application was found. FailedPrecondition:
 // what there is cannot be described; says why.
 absl::StatusOr<DescribeResult> Describe(const std::string& cluster, const ClusterView& view,

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "common/archive/release_version.h"
 #include "common/proto_time.h"
 #include "common/text.h"
 #include "coordinator/clearance/clearance.h"

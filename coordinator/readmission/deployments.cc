@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/quarantine.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -34,6 +35,8 @@ void RecordRollback(const Operation& rollback, v1::ClusterHolds* record) {
   v1::RollbackSummary* const summary = deployment->mutable_rollback();
   summary->set_id(rollback.id);
   summary->set_state(StateOf(rollback));
+  summary->set_who(rollback.spec.who());
+  if (rollback.end.has_value()) *summary->mutable_ended_at() = ToProto(rollback.ended_at);
   summary->set_reason(rollback.end.value_or(v1::OperationEnded()).reason());
   summary->set_code(rollback.end.value_or(v1::OperationEnded()).code());
 }
@@ -72,6 +75,10 @@ void RecordDeployment(const Operation& operation, v1::ClusterHolds* record) {
     if (record->deployments_size() >= kMaxDeployments) record->mutable_deployments()->DeleteSubrange(0, 1);
     deployment = record->add_deployments();
     deployment->set_resource(operation.spec.resource());
+    deployment->set_who(operation.spec.who());
+    deployment->set_goes_back(rollout.goes_back());
+    *deployment->mutable_versions() = operation.spec.versions();
+    if (operation.spec.has_requested_at()) *deployment->mutable_requested_at() = operation.spec.requested_at();
     for (v1::RolloutPart& part : PartsOf(rollout)) *deployment->add_parts() = std::move(part);
   }
   deployment->set_operation_id(operation.id);
@@ -119,6 +126,26 @@ absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::
         "rollout ", rollout.id, " did not pass, and ", later->operation_id(),
         " has replaced its release since; to undo that one, run 'jettyfleet rollout rollback ", later->operation_id(),
         "', or add --force to give the nodes of ", rollout.id, " their earlier release"));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status CheckIsNotSuperseded(const v1::DrillSpec& spec, const std::vector<v1::Deployment>& deployments,
+                                  absl::Time now) {
+  for (auto later = deployments.rbegin(); later != deployments.rend(); ++later) {
+    // A time in the future is from before the clock was set back.
+    const absl::Time requested_at = FromProto(later->requested_at());
+    if (requested_at <= FromProto(spec.requested_at()) || requested_at > now) continue;
+    if (later->resource() != spec.resource()) continue;
+    if (later->state() != v1::OPERATION_STATE_PASSED && IsRolledBack(*later)) continue;
+    for (const v1::RolloutPart& part : PartsOf(spec.rollout())) {
+      const v1::RolloutPart* const newer = FindBy(later->parts(), &v1::RolloutPart::target, part.target());
+      if (newer == nullptr || newer->sha256() == part.sha256()) continue;
+      return RefusalError(v1::RESULT_CODE_SUPERSEDED,
+                          absl::StrCat(newer->name(), " ", newer->version(), " was requested after ", part.name(), " ",
+                                       part.version(), ", and its rollout ", later->operation_id(),
+                                       " has started first; to deploy the older one anyway, repeat the command"));
+    }
   }
   return absl::OkStatus();
 }

@@ -26,6 +26,10 @@ absl::Status CheckIsNotStillStarting(const Operation& rollout, const ClusterView
 // reached would go back, so the cluster would be left with two releases.
 absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::Deployment>& deployments);
 
+// Refuses a rollout that would replace the release of one that was requested after it.
+absl::Status CheckIsNotSuperseded(const v1::DrillSpec& spec, const std::vector<v1::Deployment>& deployments,
+                                  absl::Time now);
+
 bool IsUnderWay(v1::OperationState state);
 bool IsRolledBack(const v1::Deployment& deployment);
 

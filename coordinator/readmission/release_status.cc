@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/readmission/deployments.h"
@@ -47,11 +48,30 @@ const v1::Deployment* FindOpenDeployment(const ClusterView& view, const std::str
   return nullptr;
 }
 
+// Sets since, by and previous. A deployment that did not pass has never been the release of all nodes.
+void AddLatestChange(const ClusterView& view, v1::ReleaseStatus* status) {
+  for (const v1::Deployment& deployment : view.deployments) {
+    if (deployment.resource() != status->resource() || deployment.state() != v1::OPERATION_STATE_PASSED) continue;
+    const bool is_undone = IsRolledBack(deployment);
+    const google::protobuf::Timestamp& at = is_undone ? deployment.rollback().ended_at() : deployment.ended_at();
+    if (FromProto(at) <= FromProto(status->since())) continue;
+    *status->mutable_since() = at;
+    status->set_by(is_undone ? deployment.rollback().who() : deployment.who());
+    status->clear_previous();
+    if (is_undone) {
+      status->add_previous(deployment.versions().after());
+    } else {
+      *status->mutable_previous() = deployment.versions().before();
+    }
+  }
+}
+
 v1::ReleaseStatus StatusOfResource(const ClusterView& view, const v1::ResourceDescription& resource,
                                    const v1::Deployment& latest, bool is_operation_paused) {
   v1::ReleaseStatus status;
   status.set_resource(resource.name());
   *status.mutable_deployment() = latest;
+  AddLatestChange(view, &status);
   const v1::Deployment* const open = FindOpenDeployment(view, resource.name());
   if (open != nullptr && IsUnderWay(open->rollback().state())) {
     *status.mutable_deployment() = *open;

@@ -330,6 +330,28 @@ void FillTimeLimits(const v1::ClusterDescription& description, const SiteTimes& 
 
 }  // namespace
 
+void ApplyDeployDefaults(const v1::ClusterDescription& description, v1::DrillSpec* spec) {
+  const bool means_only_one = spec->resource().empty() && description.resources_size() == 1;
+  const v1::ResourceDescription* const resource =
+      means_only_one ? &description.resources(0) : FindResource(description, spec->resource());
+  if (resource == nullptr) return;
+  const v1::DeployDefaults& defaults = resource->deploy();
+  v1::RolloutSpec* const rollout = spec->mutable_rollout();
+  // Whoever names the nodes has chosen how far the rollout goes.
+  if (!rollout->without_canaries() && spec->nodes().empty()) {
+    if (rollout->canary_count() == 0 && rollout->canary_nodes().empty()) rollout->set_canary_count(defaults.canary());
+    if (defaults.pause_after_canaries()) rollout->set_pause_after_canaries(true);
+  }
+  if (rollout->pause_after_canaries() && rollout->canary_count() == 0 && rollout->canary_nodes().empty()) {
+    rollout->set_canary_count(1);
+  }
+  if (!rollout->has_bake() && defaults.has_bake()) *rollout->mutable_bake() = defaults.bake();
+  if (rollout->max_unavailable() == 0) rollout->set_max_unavailable(defaults.max_unavailable());
+  // A default never rolls back a release that cannot go back.
+  const bool may_apply = !rollout->cannot_go_back() || defaults.on_failure() != v1::ON_FAILURE_ROLLBACK;
+  if (rollout->on_failure() == v1::ON_FAILURE_UNSPECIFIED && may_apply) rollout->set_on_failure(defaults.on_failure());
+}
+
 void FillDefaults(const ClusterView& view, v1::DrillSpec* spec) {
   FillDefaults(view.description, SiteTimesOf(view), spec);
 }

@@ -23,6 +23,10 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
 // the same resource.
 bool DoSameWork(const v1::DrillSpec& one, const v1::DrillSpec& other);
 
+// Sets those options of a rollout of archives that its operator has left out, and that the resource's `deploy` block
+// has.
+void ApplyDeployDefaults(const v1::ClusterDescription& description, v1::DrillSpec* spec);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_SPEC_H_

@@ -55,7 +55,7 @@ class FleetService final : public DeskService<v1::FleetService> {
     return Unary(context, "Describe", request, response, [=, this](const Call& call) {
       std::string cluster;
       if (const absl::Status named = Name(request->cluster(), &cluster); !named.ok()) return call.finish(named);
-      if (!request->stored()) return desks_.applies.Describe(cluster, response, call.finish);
+      if (!request->stored()) return desks_.applies.Describe(cluster, request->url(), response, call.finish);
       *response->mutable_description() = desks_.registry.clusters().at(cluster).description;
       if (!response->description().resources().empty()) return call.finish(absl::OkStatus());
       call.finish(absl::NotFoundError(absl::StrCat("no description of ", cluster, " is stored; 'jettyfleet describe ",
@@ -198,11 +198,11 @@ class FleetService final : public DeskService<v1::FleetService> {
   Reactor* StartRollout(Context* context, const v1::StartRolloutRequest* request,
                         v1::StartRolloutResponse* response) override {
     return Unary(context, "StartRollout", request, response, [=, this](const Call& call) {
-      v1::DrillSpec spec = request->spec();
-      const absl::Status bounded = CheckTexts({&request->request_id()}, {&spec.why()});
+      const absl::Status bounded = CheckTexts({&request->request_id()}, {&request->spec().why()});
       Once(call, bounded, request->request_id(), response, [&](const Done& done) {
-        if (const absl::Status named = Complete(call.who, &spec); !named.ok()) return done(named);
-        desks_.rollouts.Start(std::move(spec), request->request_id(), response, done);
+        v1::StartRolloutRequest complete = *request;
+        if (const absl::Status named = Complete(call.who, complete.mutable_spec()); !named.ok()) return done(named);
+        desks_.rollouts.Start(std::move(complete), response, done);
       });
     });
   }

@@ -5,6 +5,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/archive/release_kind.h"
+#include "common/archive/release_version.h"
 #include "coordinator/rolling/model/archive_place.h"
 
 namespace jettyfleet {
@@ -25,7 +26,8 @@ std::string ReleaseWords(const v1::RolloutSpec& rollout) {
 
 std::string VersionToServe(const v1::RolloutSpec& rollout, const v1::ResourceDescription& resource) {
   for (const v1::RolloutPart& part : PartsOf(rollout)) {
-    if (!IsConfigurationPart(part) && IsApplicationPath(resource, part.target())) return part.version();
+    if (IsConfigurationPart(part) || !IsApplicationPath(resource, part.target())) continue;
+    return WithoutDigest(part.version()).empty() ? "" : part.version();
   }
   return "";
 }

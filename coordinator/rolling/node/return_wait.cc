@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/archive/release_version.h"
 #include "common/proto_time.h"
 #include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"

@@ -14,6 +14,7 @@
 #include "coordinator/fleet/server_owner.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/plan/describe.h"
+#include "coordinator/plan/describe_balancers.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/plan/prediction.h"
 #include "coordinator/plan/unit_choice.h"
@@ -73,6 +74,29 @@ void InspectReleases(Agents& agents, const ClusterView& view, const std::string&
     unsent.set_message("its agent is not connected");
     answered(unsent);
   }
+}
+
+using InspectedBalancers = std::map<std::string, InspectedBalancer>;
+
+// Asks each of `hosts` that is connected for its backends, and calls `done` once with the answers.
+void InspectBalancers(Agents& agents, const ClusterView& view, const std::map<std::string, HostView>& hosts,
+                      const std::string& id, const std::function<void(const InspectedBalancers&)>& done) {
+  const auto balancers = std::make_shared<InspectedBalancers>();
+  const auto answers = std::make_shared<std::size_t>(0);
+  v1::Action action;
+  action.mutable_inspect()->set_balancer(true);
+  action.mutable_inspect()->set_backends(true);
+  for (const auto& [name, host] : hosts) {
+    const auto answered = [balancers, answers, name = name, done](const v1::ActionResult& answer) {
+      v1::BalancerSetupFact& setup = balancers->at(name).setup = answer.inspection().balancer();
+      if (!answer.inspection().has_balancer()) setup.set_backends_error(answer.message());
+      if (++*answers == balancers->size()) done(*balancers);
+    };
+    if (!agents.Look(view, name, id, name + "/backends", action, kInspectionTimeout, answered)) continue;
+    const auto& addresses = host.report.balancer().addresses();
+    (*balancers)[name].addresses.assign(addresses.begin(), addresses.end());
+  }
+  if (balancers->empty()) done(*balancers);
 }
 
 }  // namespace
@@ -286,18 +310,24 @@ void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode
   }
 }
 
-void ApplyDesk::Describe(const std::string& cluster, v1::DescribeResponse* response, Done done) {
-  look_.Everywhere(cluster, [this, cluster, response, done = std::move(done)](absl::Time) {
-    agents_.FindApplications(cluster, [this, cluster, response, done](const JavaUnits& java) {
+void ApplyDesk::Describe(const std::string& cluster, const std::string& url, v1::DescribeResponse* response,
+                         Done done) {
+  look_.Everywhere(cluster, [this, cluster, url, response, done = std::move(done)](absl::Time) {
+    agents_.FindApplications(cluster, [this, cluster, url, response, done](const JavaUnits& java) {
       const ClusterView& view = *registry_.Find(cluster);
       absl::StatusOr<DescribeResult> found = jettyfleet::Describe(cluster, view, java);
       if (!found.ok()) return done(found.status());
-      const auto finish = [response, done](const DescribeResult& result) {
-        *response->mutable_description() = result.description;
-        for (const std::string& remark : result.remarks) response->add_remarks(remark);
-        done(absl::OkStatus());
-      };
-      InspectReleases(agents_, view, NewOperationId("p", clock_.WallNow()), *std::move(found), finish);
+      const std::string id = NewOperationId("p", clock_.WallNow());
+      InspectReleases(agents_, view, id, *std::move(found), [=, this](const DescribeResult& with_releases) {
+        const auto finish = [=, this](const InspectedBalancers& balancers) {
+          DescribeResult result = with_releases;
+          const absl::Status completed = DescribeBalancers(*registry_.Find(cluster), balancers, url, &result);
+          *response->mutable_description() = result.description;
+          for (const std::string& remark : result.remarks) response->add_remarks(remark);
+          done(completed);
+        };
+        InspectBalancers(agents_, *registry_.Find(cluster), registry_.BalancersFor(cluster), id, finish);
+      });
     });
   });
 }

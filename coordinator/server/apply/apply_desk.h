@@ -56,7 +56,7 @@ class ApplyDesk : public Desk {
   void Plan(const v1::PlanRequest& request, bool shows_secrets, v1::PlanResponse* response, Done done);
 
   // `cluster` is known. A description of what exists, whose plan is empty.
-  void Describe(const std::string& cluster, v1::DescribeResponse* response, Done done);
+  void Describe(const std::string& cluster, const std::string& url, v1::DescribeResponse* response, Done done);
 
  private:
   struct Applying {

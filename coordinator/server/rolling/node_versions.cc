@@ -6,10 +6,12 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/archive/release_kind.h"
+#include "common/archive/release_version.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/readmission/release_status.h"
 #include "coordinator/rolling/model/archive_place.h"
 #include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -72,22 +74,28 @@ std::string NodeVersions::NameReleaseOfNode(const ClusterView& view, const std::
   if (marks.empty()) return served.empty() ? "an unknown release" : absl::StrCat("version ", served);
   std::vector<std::string> names;
   for (const std::string& mark : marks) names.push_back(NameOf(mark, marks.size() == 1 ? served : ""));
-  const bool agree = served.empty() || absl::c_any_of(names, [&served](const std::string& name) {
-                       return name.ends_with(absl::StrCat(" ", served));
-                     });
+  const bool agree =
+      served.empty() || absl::c_any_of(names, [&served](const std::string& name) {
+        return name.ends_with(absl::StrCat(" ", served)) || IsSameVersion(name.substr(name.rfind(' ') + 1), served);
+      });
   return absl::StrCat(absl::StrJoin(names, " and "), agree ? "" : absl::StrCat(" (serving ", served, ")"));
 }
 
 void NodeVersions::FillReleases(const ClusterView& view, v1::ClusterStatus* status) const {
   for (v1::ReleaseStatus& release : ReleaseStatusesOf(view, status->operation_paused())) {
+    const v1::ResourceDescription& resource = *FindResource(view, release.resource());
     std::map<std::string, std::vector<std::string>> nodes_by_release;
-    for (const std::string& node : NodesWithAllowedRelease(view, *FindResource(view, release.resource()))) {
+    for (const std::string& node : NodesWithAllowedRelease(view, resource)) {
       nodes_by_release[NameReleaseOfNode(view, release.resource(), node)].push_back(node);
     }
     for (const auto& [name, nodes] : nodes_by_release) {
       v1::NodesWithRelease* const group = release.add_groups();
       group->set_release(name);
       group->mutable_nodes()->Assign(nodes.begin(), nodes.end());
+      for (const std::string& node : nodes) {
+        if (TakesClients(view, DcView(view)->report.cluster(), resource, node, absl::InfinitePast()))
+          group->add_serving(node);
+      }
     }
     *status->add_releases() = std::move(release);
   }
@@ -148,7 +156,9 @@ v1::VersionChange NodeVersions::ChangeOf(const ClusterView& view, const v1::Dril
     if (!spec.nodes().empty() && !absl::c_linear_search(spec.nodes(), node)) continue;
     std::string version = is_application ? VersionOf(view, spec.resource(), node) : "";
     const Release* const deployed = rule == nullptr ? nullptr : FindRelease(*rule, node);
-    if (version.empty() && deployed != nullptr) version = deployed->version;
+    // Only the digest tells two snapshots apart.
+    if (deployed != nullptr && (version.empty() || version == WithoutDigest(deployed->version)))
+      version = deployed->version;
     if (!version.empty()) before.insert(version);
   }
   v1::VersionChange change;

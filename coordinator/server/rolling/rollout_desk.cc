@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/archive/archive_name.h"
 #include "common/archive/release_kind.h"
+#include "common/clock.h"
 #include "common/log.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
@@ -30,6 +31,7 @@
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
 #include "coordinator/rolling/spec.h"
+#include "coordinator/schedule/calendar_event.h"
 #include "coordinator/server/rolling/release_comparison.h"
 #include "coordinator/server/rolling/task_plans.h"
 
@@ -140,6 +142,7 @@ void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolve
       absl::Status status = FillContents(entries, spec.mutable_rollout());
       if (status.ok()) status = JudgeOwner(&spec);
       if (status.ok()) status = Place(entries, &spec);
+      if (const ClusterView* const view = registry_.Find(spec.cluster())) ApplyDeployDefaults(view->description, &spec);
       resolved(status, std::move(spec));
     });
   });
@@ -256,13 +259,36 @@ void RolloutDesk::NameReleases(const ClusterView& view, v1::PlanRolloutResponse*
   });
 }
 
-void RolloutDesk::Start(v1::DrillSpec spec, const std::string& request_id, v1::StartRolloutResponse* response,
-                        Done done) {
+absl::Status RolloutDesk::Admit(const v1::StartRolloutRequest& request, v1::StartRolloutResponse* response) {
+  const ClusterView& view = *registry_.Find(request.spec().cluster());
+  const absl::Time now = clock_.WallNow();
+  const std::string blackout = BlackoutAt(view.description, now, HostTimeZone());
+  if (!blackout.empty()) {
+    const std::string text = absl::StrCat("cluster ", view.cluster, " has a ", blackout);
+    if (request.respects_blackout())
+      return RefusalError(v1::RESULT_CODE_BLACKOUT, absl::StrCat(text, "; to deploy anyway, add --despite-blackout"));
+    response->add_warnings(text);
+  }
+  // A rollout that can never start does not wait for its turn first.
+  v1::DrillSpec spec = request.spec();
+  FillDefaults(view, &spec);
+  if (const absl::Status valid = request.waits() ? CheckSpec(view.description, spec) : absl::OkStatus(); !valid.ok())
+    return valid;
+  if (const absl::Status newest = CheckIsNotSuperseded(spec, view.deployments, now); !newest.ok()) return newest;
+  return queue_.TakeTurn(spec, request.waits(), claims_.HolderOf(view.cluster), now);
+}
+
+void RolloutDesk::Start(v1::StartRolloutRequest request, v1::StartRolloutResponse* response, Done done) {
   // Until the operation has an id of its own to keep it by.
-  const std::string holder = absl::StrCat("start of a rollout, request ", request_id);
+  const std::string holder = absl::StrCat("start of a rollout, request ", request.request_id());
+  v1::DrillSpec spec = request.spec();
+  const absl::Time now = clock_.WallNow();
+  if (!spec.has_requested_at() || FromProto(spec.requested_at()) > now) *spec.mutable_requested_at() = ToProto(now);
   Resolve(std::move(spec), holder,
-          [this, holder, response, done = std::move(done)](const absl::Status& status, v1::DrillSpec found) {
+          [=, this, done = std::move(done)](const absl::Status& status, v1::DrillSpec found) mutable {
+            *request.mutable_spec() = found;
             absl::Status started = status.ok() ? rights_.judge_targets(found) : status;
+            if (started.ok()) started = Admit(request, response);
             if (started.ok()) started = operations_.Start(std::move(found), response->mutable_operation_id());
             archives_.Release(holder);
             done(started);

@@ -8,6 +8,8 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "coordinator/claim/cluster_claims.h"
+#include "coordinator/claim/rollout_queue.h"
 #include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/server/agent/agents.h"
@@ -28,8 +30,15 @@ class RolloutDesk : public Desk {
     std::function<absl::Status(const v1::DrillSpec&)> judge_targets;
   };
 
-  RolloutDesk(const Desk& desk, Agents& agents, OperationDesk& operations, ArchiveDesk& archives, Rights rights)
-      : Desk(desk), agents_(agents), operations_(operations), archives_(archives), rights_(std::move(rights)) {}
+  RolloutDesk(const Desk& desk, Agents& agents, OperationDesk& operations, ArchiveDesk& archives,
+              const ClusterClaims& claims, Rights rights)
+      : Desk(desk),
+        agents_(agents),
+        operations_(operations),
+        archives_(archives),
+        claims_(claims),
+        rights_(std::move(rights)),
+        queue_(clock_.WallNow()) {}
 
   using Resolved = std::function<void(absl::Status, v1::DrillSpec)>;
   // Fills in digest and size; with a `holder`, they are kept under that name. `resolved` is called on the core.
@@ -39,7 +48,7 @@ class RolloutDesk : public Desk {
   // NOT_FOUND: the coordinator keeps no such archive.
   void Plan(v1::DrillSpec spec, bool compare_archives, v1::PlanRolloutResponse* response, Done done);
   // As OperationDesk::Start. The archive cannot be removed from before this answers until the operation has ended.
-  void Start(v1::DrillSpec spec, const std::string& request_id, v1::StartRolloutResponse* response, Done done);
+  void Start(v1::StartRolloutRequest request, v1::StartRolloutResponse* response, Done done);
 
   // Begins the rollout that goes on with one that paused at a failure. FAILED_PRECONDITION, in one line: it did not
   // pause, went on before, or something changes the cluster now.
@@ -72,6 +81,8 @@ class RolloutDesk : public Desk {
   void OnOperation(const Operation& operation);
 
  private:
+  // Checks blackouts, and that no other rollout comes first. The request's spec has been resolved.
+  absl::Status Admit(const v1::StartRolloutRequest& request, v1::StartRolloutResponse* response);
   // Calls `done` on the core thread with the spec of a catch-up, completed from the stored archives.
   void ResolveCatchUp(const std::string& cluster, const HeldBackNode& node,
                       std::function<void(const v1::DrillSpec&)> done);
@@ -95,7 +106,9 @@ class RolloutDesk : public Desk {
   Agents& agents_;
   OperationDesk& operations_;
   ArchiveDesk& archives_;
+  const ClusterClaims& claims_;
   const Rights rights_;
+  RolloutQueue queue_;
 };
 
 }  // namespace jettyfleet

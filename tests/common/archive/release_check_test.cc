@@ -129,5 +129,16 @@ TEST(ReleaseCheckTest, MistakesAreRefusedWithTheirCause) {
   }
 }
 
+TEST(ManifestVersionTest, IsTheOneOfTheMainSection) {
+  const auto version_in = [](const std::string& manifest) {
+    const TemporaryDirectory directory;
+    WriteBytes(directory / "a.jar", Pack("a.zip", {{"META-INF/MANIFEST.MF", manifest}}));
+    const UniqueFd file(open((directory / "a.jar").c_str(), O_RDONLY));
+    return CheckRelease(file.get(), "a.jar", v1::RELEASE_KIND_UNSPECIFIED)->manifest_version;
+  };
+  EXPECT_EQ(version_in("Manifest-Version: 1.0\r\nImplementation-Version: 2.\r\n 1-SNAPSHOT\r\n"), "2.1-SNAPSHOT");
+  EXPECT_EQ(version_in("Manifest-Version: 1.0\n\nName: org/library/\nImplementation-Version: 9\n"), "");
+}
+
 }  // namespace
 }  // namespace jettyfleet

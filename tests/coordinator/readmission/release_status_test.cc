@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "common/deployments.h"
+#include "common/proto_time.h"
 #include "coordinator/readmission/deployments.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/report/report.h"
@@ -150,6 +151,44 @@ TEST_F(ReleaseStatusTest, ARollbackThatRestoresAFailedReleaseTestsIt) {
   rollback.mutable_rollout()->mutable_back_to(0)->set_sha256(kRolledOut);
   MarkSuspectNodes(view_, PolicyOf(rollback), &rollback);
   EXPECT_THAT(rollback.rollout().suspect_nodes(), ElementsAre(rollback.rollout().back_to(0).node()));
+}
+
+TEST_F(ReleaseStatusTest, SinceByAndPreviousFollowTheLatestChangeThatPassed) {
+  rollout_.spec.set_who("operator alice");
+  rollout_.spec.mutable_versions()->add_before("1.0");
+  rollout_.spec.mutable_versions()->set_after("2.0");
+  Record(rollout_);
+  EXPECT_FALSE(ReleaseStatusesOf(view_, false).at(0).has_since());
+  rollout_.end->set_state(v1::OPERATION_STATE_PASSED);
+  Record(rollout_);
+  EXPECT_EQ(ReleaseStatusesOf(view_, false).at(0).by(), "operator alice");
+  EXPECT_THAT(ReleaseStatusesOf(view_, false).at(0).previous(), ElementsAre("1.0"));
+  Operation rollback = RollbackEndedAs(v1::OPERATION_STATE_PASSED);
+  rollback.spec.set_who("operator bob");
+  rollback.ended_at = rollout_.ended_at + absl::Hours(1);
+  Record(rollback);
+  const v1::ReleaseStatus status = ReleaseStatusesOf(view_, false).at(0);
+  EXPECT_EQ(FromProto(status.since()), rollback.ended_at);
+  EXPECT_EQ(status.by(), "operator bob");
+  EXPECT_THAT(status.previous(), ElementsAre("2.0"));
+}
+
+TEST_F(ReleaseStatusTest, ARolloutThatWasOvertakenDoesNotBringItsOlderReleaseBack) {
+  *rollout_.spec.mutable_requested_at() = ToProto(Noon());
+  v1::DrillSpec older = rollout_.spec;
+  older.mutable_rollout()->set_sha256(kBefore1);
+  *older.mutable_requested_at() = ToProto(Noon() - absl::Seconds(1));
+  Record(rollout_);
+  const auto may_start = [this](const v1::DrillSpec& spec, absl::Time now = Noon() + absl::Hours(1)) {
+    return CheckIsNotSuperseded(spec, view_.deployments, now).ok();
+  };
+  EXPECT_FALSE(may_start(older));
+  EXPECT_TRUE(may_start(older, Noon() - absl::Seconds(1))) << "the clock was set back";
+  v1::DrillSpec elsewhere = older;
+  elsewhere.mutable_rollout()->set_target("/srv/other.war");
+  EXPECT_TRUE(may_start(elsewhere));
+  Record(RollbackEndedAs(v1::OPERATION_STATE_PASSED));
+  EXPECT_TRUE(may_start(older)) << "the newer release has failed and is gone";
 }
 
 }  // namespace

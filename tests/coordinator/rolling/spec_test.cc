@@ -166,5 +166,45 @@ INSTANTIATE_TEST_SUITE_P(
     }),
     [](const testing::TestParamInfo<BadSpec>& info) { return std::string(info.param.name); });
 
+v1::RolloutSpec WithDeployDefaults(const std::function<void(v1::DrillSpec*)>& give) {
+  v1::ClusterDescription description = HealthyView().description;
+  v1::DeployDefaults* const defaults = description.mutable_resources(0)->mutable_deploy();
+  defaults->set_canary(2);
+  defaults->set_pause_after_canaries(true);
+  defaults->set_on_failure(v1::ON_FAILURE_ROLLBACK);
+  *defaults->mutable_bake() = ToProto(absl::Minutes(2));
+  v1::DrillSpec spec;
+  give(&spec);
+  ApplyDeployDefaults(description, &spec);
+  return spec.rollout();
+}
+
+TEST(Spec, DeployDefaultsFillWhatIsLeftOut) {
+  const v1::RolloutSpec plain = WithDeployDefaults([](v1::DrillSpec*) {});
+  EXPECT_EQ(plain.canary_count(), 2u);
+  EXPECT_TRUE(plain.pause_after_canaries());
+  EXPECT_EQ(FromProto(plain.bake()), absl::Minutes(2));
+  const v1::RolloutSpec own = WithDeployDefaults([](v1::DrillSpec* spec) {
+    spec->mutable_rollout()->add_canary_nodes("node-01");
+    spec->mutable_rollout()->mutable_bake();
+  });
+  EXPECT_EQ(own.canary_count(), 0u);
+  EXPECT_EQ(FromProto(own.bake()), absl::ZeroDuration());
+}
+
+TEST(Spec, DeployDefaultsYieldToNamedNodesAndToNoCanary) {
+  EXPECT_FALSE(WithDeployDefaults([](v1::DrillSpec* spec) { spec->add_nodes("node-01"); }).pause_after_canaries());
+  EXPECT_EQ(WithDeployDefaults([](v1::DrillSpec* spec) {
+              spec->mutable_rollout()->set_without_canaries(true);
+            }).canary_count(),
+            0u);
+}
+
+TEST(Spec, NoDeployDefaultRollsBackWhatCannotGoBack) {
+  EXPECT_EQ(
+      WithDeployDefaults([](v1::DrillSpec* spec) { spec->mutable_rollout()->set_cannot_go_back(true); }).on_failure(),
+      v1::ON_FAILURE_UNSPECIFIED);
+}
+
 }  // namespace
 }  // namespace jettyfleet

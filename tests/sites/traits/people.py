@@ -12,6 +12,12 @@ def people_who_look(site: Site) -> None:
     ]
 
 
+@trait(only_for=("rollout", "broken-release", "failing-release"))
+def canary_by_default(site: Site) -> None:
+    """The team keeps its way to deploy in the description, as users of Kamal and Argo Rollouts do."""
+    site.of_resource.append("deploy: {canary: 1, on_failure: rollback}")
+
+
 @trait()
 def people_who_make_resources(site: Site) -> None:
     """Somebody makes and removes another resource with pcs meanwhile."""
