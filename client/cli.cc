@@ -45,6 +45,8 @@ class CommandLine {
     app_.fallthrough();  // global options may stand after the command
     app_.footer(kFooter);
     AddGlobalOptions();
+    AddEverydayCommands();
+    Group("Everyday commands");
     AddReadCommands();
     AddCheck();
     Group("Inspect");
@@ -76,10 +78,15 @@ class CommandLine {
       return session.PrintLine(version, absl::StrCat("jettyfleet ", kVersion));
     });
     Group("Administration");
+    AddExamples(app_);
   }
 
   // kExitYes: `Run` may be called. Otherwise everything has been said; -1 means that help was asked for.
   int Parse(std::vector<std::string> arguments) {
+    if (!arguments.empty() && arguments.front() == "help") {
+      arguments.erase(arguments.begin());
+      arguments.emplace_back("--help");
+    }
     std::reverse(arguments.begin(), arguments.end());  // CLI11 takes them from the end
     try {
       app_.parse(std::move(arguments));
@@ -104,13 +111,14 @@ class CommandLine {
       return std::any_of(commands.begin(), commands.end(), [](const CLI::App* command) { return command->parsed(); });
     };
     if (settings_.output == Output::kJunit && !is_one(junit_)) {
-      return FailUsage(console_, "-o junit is supported only by check, drill show and rollout show");
-    }
-    if (settings_.output == Output::kHtml && !is_one(html_)) {
       return FailUsage(
           console_,
-          "-o html is supported only by 'report' and 'drill report'; for a rollout, pass its id to 'drill report'");
+          "-o junit is supported only by check, drill show and rollout show; deploy and rollback have --junit FILE");
     }
+    if (settings_.output == Output::kHtml && !is_one(html_)) {
+      return FailUsage(console_, "-o html is supported only by 'report', 'drill report' and 'rollout report'");
+    }
+    if (app_.count("--certs") > 0) settings_.bundle.reset();
     // Monitoring shows what is on standard output.
     const Console both{console_.out, console_.out};
     Session session(settings_, given_.as_plugin ? both : console_);
@@ -161,13 +169,13 @@ class CommandLine {
   // A word where a command has to stand is named, with the command that comes next to it.
   std::string WhatIsWrong(const CLI::ParseError& problem) const {
     const CLI::App* const chosen = Chosen();
-    std::vector<std::string> commands;
-    for (const CLI::App* const command : chosen->get_subcommands({})) commands.push_back(command->get_name());
+    const bool has_commands =
+        !chosen->get_subcommands([](const CLI::App* below) { return !below->get_name().empty(); }).empty();
     const std::vector<std::string> rest = app_.remaining(/*recurse=*/true);
     const auto word = std::find_if(rest.begin(), rest.end(),
                                    [](const std::string& text) { return !absl::StartsWith(text, "-"); });
-    if (commands.empty() || word == rest.end()) return problem.what();
-    const std::string nearest = NearestWord(*word, commands);
+    if (!has_commands || word == rest.end()) return problem.what();
+    const std::string nearest = SuggestCommand(*chosen, *word);
     return absl::StrCat("unknown command '", chosen == &app_ ? "" : absl::StrCat(chosen->get_name(), " "),
                         word->substr(0, 60), "'",
                         nearest.empty() ? "" : absl::StrCat("; did you mean '", nearest, "'?"));
@@ -220,7 +228,9 @@ class CommandLine {
     app_.add_option("--coordinator", settings_.coordinator,
                     "The coordinator's HOST:PORT; a comma-separated list is tried in order")
         ->capture_default_str();
-    app_.add_option("--certs", settings_.certs, "Directory with ca.pem, cert.pem and key.pem")->capture_default_str();
+    app_.add_option("--certs", settings_.certs,
+                    "Directory with ca.pem, cert.pem and key.pem, unless JETTYFLEET_CREDENTIALS is set")
+        ->capture_default_str();
     app_.add_flag("--insecure", settings_.insecure, "Connect without TLS (loopback addresses only)");
     const Choices<Output> outputs = {{"text", Output::kTable},
                                      {"table", Output::kTable},
@@ -229,7 +239,7 @@ class CommandLine {
                                      {"html", Output::kHtml}};
     AddChoiceOption(app_, "-o,--output",
                     "Output format: text (alias: table), json, junit (check, drill show and rollout show only) or html "
-                    "(report and drill report only)",
+                    "(the three report commands only)",
                     outputs, [this](Output output) { settings_.output = output; });
     AddDurationOption(app_, "--timeout", "Maximum time to wait for a response, such as 10s",
                       [this](absl::Duration timeout) { settings_.timeout = timeout; });
@@ -239,7 +249,7 @@ class CommandLine {
   CLI::App* AddAboutCluster(CLI::App& parent, const char* name, const char* what, Command run,
                             const char* which = kWhichCluster) {
     CLI::App* const command = Add(parent, name, what, run);
-    command->add_option("cluster", given_.cluster, which);
+    AddClusterArgument(*command, &given_.cluster, which);
     return command;
   }
 
@@ -299,12 +309,28 @@ class CommandLine {
     junit_.push_back(show);
   }
 
-  void AddReadCommands() {
+  void AddEverydayCommands() {
+    const auto deploy = [this](Session& session, const Arguments& given) { return RunDeploy(session, given, deploy_); };
+    AddDeployOptions(*Add(app_, "deploy", "Deploy a release to every node, and roll it back if it fails", deploy),
+                     &given_, &deploy_);
+    const auto back = [this](Session& session, const Arguments& given) { return RunRollback(session, given, deploy_); };
+    AddRollbackOptions(*Add(app_, "rollback", "Go back to the previous release", back), &given_, &deploy_);
+    CLI::App* const releases =
+        AddAboutCluster(app_, "releases", "Show what runs where, since when, and what came before", RunReleases,
+                        "Only this cluster (default: all clusters)");
+    AddSelector(releases)->excludes("cluster");
     CLI::App* const status = AddAboutCluster(
         app_, "status",
         "Show the state of each node in a cluster; without CLUSTER, show the ten least healthy clusters", RunStatus);
     status->add_flag("--plugin", given_.as_plugin,
                      "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
+    const auto set_up = [this](Session& session, const Arguments&) { return RunSetup(session, setup_); };
+    AddSetupOptions(*AddLocal(app_, "setup",
+                              "Install jettyfleet on a Pacemaker cluster over ssh, and write its description", set_up),
+                    &setup_);
+  }
+
+  void AddReadCommands() {
     AddSelector(Add(app_, "clusters", "List all clusters, one per line", RunClusters));
     AddAboutCluster(app_, "discover", "Show the existing Jetty units and Pacemaker resources", RunDiscover);
     AddAboutCluster(app_, "verify", "Verify on every node that the cluster is serving and matches its description",
@@ -328,6 +354,7 @@ class CommandLine {
     AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList);
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
+    AddClusterOption(shown);
     CLI::App* const year = Add(
         app_, "report", "Print a report for auditors on the drills, patch nights and rollouts in a period", RunYear);
     year->add_option("--since", given_.since, "First day: a date (2026-01-01), or how long ago (90d)")->required();
@@ -385,10 +412,9 @@ class CommandLine {
   void AddDescription(CLI::App* command) {
     CLI::Option_group* const which = command->add_option_group("description");
     which->add_option("-f,--file", given_.file, "The description file (YAML); - is standard input");
-    CLI::Option* const stored =
-        which->add_flag("--stored", given_.stored, "Use the last applied description instead of a file");
+    which->add_flag("--stored", given_.stored, "Use the last applied description instead of a file");
     which->require_option(1);
-    command->add_option("cluster", given_.cluster, "With --stored: the cluster (optional if only one)")->needs(stored);
+    AddClusterArgument(*command, &given_.cluster, "The cluster; optional with a file, or if there is only one");
   }
 
   void AddChangeCommands() {
@@ -414,6 +440,9 @@ class CommandLine {
     CLI::Option* const stored = describe->add_flag(
         "--stored", given_.stored, "Print the stored description instead of the cluster's current state");
     stored->excludes(files);
+    describe->add_option("--url", given_.url, "A URL that your clients use (default: from HAProxy's configuration)")
+        ->excludes(stored)
+        ->excludes(files);
     CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
     AddDescription(apply);
     apply->add_flag("--allow-disruption", given_.allow_disruption,
@@ -426,6 +455,7 @@ class CommandLine {
         Add(app_, "abort", "Stop a drill, rollout, apply or route change, and return its nodes to service",
             RunAbort);
     abort->add_option("id", given_.id, "The operation's id, as shown by status")->required();
+    AddClusterOption(abort);
     AddWhy(abort, true);
     CLI::App* const restore = AddAboutCluster(
         app_, "restore", "Undo every ban, standby, drain and fault that jettyfleet has set", RunRestore);
@@ -579,21 +609,11 @@ class CommandLine {
             RunArchivePush);
     push->add_option("file", given_.file, "The archive, such as app.war or app.tgz, or the configuration directory")
         ->required();
-    push->add_option_function<std::string>(
-            "--kind",
-            [this](const std::string& kind) {
-              given_.release_kind = kind == "tree" ? v1::RELEASE_KIND_TREE : v1::RELEASE_KIND_FILE;
-            },
-            "How to deploy the archive. file: copy it as is, without checking its format; tree: unpack it into a "
-            "directory (default: detected from its content and name)")
-        ->check(CLI::IsMember({"file", "tree"}));
+    AddArchiveOptions(*push, &given_);
     push->add_option("--name", given_.name, "The archive's name, such as app")->required();
     push->add_option("--version", given_.version, "The version, such as 1.4.2; a stored version cannot be changed")
         ->required();
     push->add_option("--why", given_.why, "The reason, shown by archive list");
-    push->add_flag("--cannot-go-back", given_.cannot_go_back,
-                   "Declare that this version cannot be rolled back, for example because it migrates the database. By "
-                   "default, a failed rollout then pauses instead of rolling back");
     push->add_flag("--reuse-version", given_.reuse_version,
                    "Allow a version that had other content before it was removed, such as a snapshot");
     CLI::App* const list = Add(archive, "list", "List the stored archives and their versions", RunArchiveList);
@@ -614,9 +634,12 @@ class CommandLine {
     AddWhy(start, false);
     AddDetach(start);
     AddWait(start);
+    start->add_flag("--dry-run", given_.dry_run, "Do what 'rollout plan' does, and change nothing");
     AddAboutCluster(rollout, "list", "List the rollouts of all clusters", RunRolloutList);
     AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
     AddShowOptions(AddAboutRollout(rollout, "show", "Show a rollout's progress, node by node", RunDrillShow));
+    html_.push_back(
+        AddAboutRollout(rollout, "report", "Show how long each step took, and what clients got", RunDrillReport));
     AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
     AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new archive keep it", RunAbort,
                            DefaultRollout::kNewestOfCluster),
@@ -669,6 +692,8 @@ class CommandLine {
   Command run_;
   Arguments given_;
   ValidateArguments validate_;
+  DeployArguments deploy_;
+  SetupArguments setup_;
   std::vector<std::string> words_;      // to be completed
   std::vector<const CLI::App*> junit_;  // the commands that can print it
   std::vector<const CLI::App*> html_;   // likewise
@@ -677,7 +702,8 @@ class CommandLine {
 }  // namespace
 
 int RunClient(const std::vector<std::string>& arguments, const Environment& environment, const Console& console) {
-  const absl::StatusOr<Settings> defaults = DefaultSettings(environment.home, environment.coordinator);
+  const absl::StatusOr<Settings> defaults =
+      DefaultSettings(environment.home, environment.coordinator, environment.credentials);
   Settings settings = defaults.value_or(Settings());
   CommandLine line(&settings, console);
   const int parsed = line.Parse(arguments);

@@ -13,6 +13,7 @@ namespace jettyfleet {
 struct Environment {
   std::string home;         // $HOME, may be empty
   std::string coordinator;  // $JETTYFLEET_COORDINATOR, may be empty
+  std::string credentials;  // $JETTYFLEET_CREDENTIALS, may be empty
 };
 
 // The first argument that is not UTF-8, in one line with what to do; empty: there is none. A coordinator can read no

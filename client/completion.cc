@@ -132,4 +132,24 @@ std::string NearestWord(absl::string_view typed, const std::vector<std::string>&
   return nearest;
 }
 
+std::string SuggestCommand(const CLI::App& parent, const std::string& word) {
+  // Other tools have these names for the same thing.
+  static const auto* const synonyms = new std::multimap<std::string, std::string>{
+      {"init", "setup"},        {"install", "setup"},   {"log", "events"},    {"logs", "events"},
+      {"ls", "list"},           {"ls", "clusters"},     {"list", "releases"}, {"history", "releases"},
+      {"versions", "releases"}, {"revert", "rollback"}, {"undo", "rollback"}, {"revoke", "deny"},
+      {"status", "show"},       {"stop", "abort"},      {"cancel", "abort"},  {"continue", "resume"},
+      {"promote", "resume"}};
+  const auto [first, end] = synonyms->equal_range(word);
+  for (auto synonym = first; synonym != end; ++synonym) {
+    if (FindCommand(&parent, synonym->second) != nullptr) return synonym->second;
+  }
+  std::vector<std::string> commands;
+  for (const CLI::App* const below : parent.get_subcommands({})) {
+    if (FindCommand(below, word) != nullptr) return absl::StrCat(below->get_name(), " ", word);
+    commands.push_back(below->get_name());
+  }
+  return NearestWord(word, commands);
+}
+
 }  // namespace jettyfleet

@@ -16,6 +16,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
+#include "client/credentials_bundle.h"
 #include "common/file.h"
 #include "common/pki/host_file.h"
 #include "common/settings/program_keys.h"
@@ -94,6 +95,7 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> DialCoordinator(
     grpc::ChannelArguments arguments) {
   // An http_proxy in the environment is not meant for the fleet.
   arguments.SetInt(GRPC_ARG_ENABLE_HTTP_PROXY, 0);
+  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLongestPauseMs);
   const std::vector<std::string> several = CoordinatorsIn(coordinators);
   // gRPC knows more kinds of names for one alone.
   if (several.size() < 2) {
@@ -105,7 +107,6 @@ absl::StatusOr<std::shared_ptr<grpc::Channel>> DialCoordinator(
   const std::string target = TargetOf(AddressesOf(several));
   // Is the connect timeout as well, which is 20 s by itself.
   arguments.SetInt(GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, kConnectTimeoutMs);
-  arguments.SetInt(GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, kLongestPauseMs);
   arguments.SetString(GRPC_ARG_DEFAULT_AUTHORITY, several[0]);
   // A name that nobody knows is gRPC's to report.
   return grpc::CreateCustomChannel(target.empty() ? several[0] : target, credentials, arguments);
@@ -128,7 +129,8 @@ absl::StatusOr<SettingsFile> ParseSettingsFile(absl::string_view text, const std
   return SettingsFile{ConfText(values, "coordinator"), ConfText(values, "certs"), diagnostics.warnings};
 }
 
-absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::string& environment) {
+absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::string& environment,
+                                         const std::string& credentials) {
   Settings settings;
   settings.certs = home.empty() ? "." : home + "/.config/jettyfleet";
   const std::string path = settings.certs + "/client.conf";
@@ -142,6 +144,12 @@ absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::str
     if (!file->certs.empty()) settings.certs = std::move(file->certs);
   } else if (!absl::IsNotFound(text.status())) {
     return absl::InvalidArgumentError(text.status().message());
+  }
+  if (!credentials.empty()) {
+    absl::StatusOr<HostFile> bundle = ReadBundle(credentials);
+    if (!bundle.ok()) return bundle.status();
+    if (!bundle->coordinators.empty()) settings.coordinator = absl::StrJoin(bundle->coordinators, ",");
+    settings.bundle = *std::move(bundle);
   }
   if (!environment.empty()) settings.coordinator = environment;
   return settings;

@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
+#include "common/pki/host_file.h"
 
 namespace jettyfleet {
 
@@ -44,6 +45,8 @@ enum class Output { kTable, kJson, kJunit, kHtml };
 struct Settings {
   std::string coordinator = "localhost:7411";  // or several between commas (client/coordinators.h)
   std::string certs;                           // directory of ca.pem, cert.pem, key.pem
+  // These credentials from JETTYFLEET_CREDENTIALS are used instead of `certs`.
+  std::optional<HostFile> bundle;
   bool insecure = false;
   Output output = Output::kTable;
   std::optional<absl::Duration> timeout;  // unset: what suits the command
@@ -64,8 +67,10 @@ absl::StatusOr<SettingsFile> ParseSettingsFile(absl::string_view text, const std
 
 // The settings where the command line says nothing: those of client.conf below `home`, and `environment` (the value of
 // JETTYFLEET_COORDINATOR) before its coordinator. A missing
-// file is none; a wrong one is InvalidArgument. `home` and `environment` may be empty.
-absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::string& environment);
+// file is none; a wrong one is InvalidArgument. `credentials` is the value of JETTYFLEET_CREDENTIALS, which comes
+// before client.conf. All three may be empty.
+absl::StatusOr<Settings> DefaultSettings(const std::string& home, const std::string& environment,
+                                         const std::string& credentials = "");
 
 }  // namespace jettyfleet
 

@@ -37,5 +37,6 @@ int main(int argc, char** argv) {
     console.err << "jettyfleet: " << problem << std::endl;
     return jettyfleet::kExitUsage;
   }
-  return jettyfleet::RunClient(arguments, {Home(), Variable("JETTYFLEET_COORDINATOR")}, console);
+  return jettyfleet::RunClient(
+      arguments, {Home(), Variable("JETTYFLEET_COORDINATOR"), Variable("JETTYFLEET_CREDENTIALS")}, console);
 }

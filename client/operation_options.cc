@@ -182,6 +182,13 @@ void SetTask(const std::string& name, v1::RolloutSpec* rollout) {
   rollout->mutable_task()->set_name(name);
 }
 
+CLI::Option* AddTarget(CLI::App& command, v1::RolloutSpec* rollout) {
+  return command.add_option_function<std::string>(
+      "--target", [rollout](const std::string& text) { rollout->set_target(text); },
+      "Where to deploy the archive or configuration (the first one, if you give several); optional if the "
+      "description specifies the path");
+}
+
 void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
   CLI::Option* const archive =
       command
@@ -218,12 +225,7 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
       "(default 1h)",
       [rollout](absl::Duration value) { *rollout->mutable_task()->mutable_time_limit() = ToProto(value); },
       BareNumber::kRefused);
-  command
-      .add_option_function<std::string>(
-          "--target", [rollout](const std::string& text) { rollout->set_target(text); },
-          "Where to deploy the archive or configuration (the first one, if you give several); optional if the "
-          "description specifies the path")
-      ->excludes(restart);
+  AddTarget(command, rollout)->excludes(restart);
 }
 
 void AddSlower(CLI::App& command, v1::DrillSpec* spec) {
@@ -266,34 +268,8 @@ void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
       "When failures stop the rollout, also roll back the clusters that had passed");
 }
 
-}  // namespace
-
-CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
-                               std::function<void(absl::Duration)> set, BareNumber bare) {
-  return app
-      .add_option_function<std::string>(
-          name,
-          [name = std::string(name), set = std::move(set), bare](const std::string& text) {
-            const absl::StatusOr<absl::Duration> duration =
-                bare == BareNumber::kSeconds ? ParseHumanDuration(text) : ParseHumanDurationWithUnit(text);
-            if (!duration.ok()) throw CLI::ValidationError(name, std::string(duration.status().message()));
-            if (*duration > absl::Hours(24)) throw CLI::ValidationError(name, "must be at most 24h");
-            set(*duration);
-          },
-          what)
-      ->type_name("DURATION");
-}
-
-void AddDrillOptions(CLI::App& start, Arguments* arguments) {
-  AddScenario(start, &arguments->drill, &arguments->other_scenario);
-  AddVisitOptions(start, &arguments->drill);
-  AddGroup(start, kManyClusters, [&] { AddWaveOptions(start, &arguments->fleet); });
-}
-
-void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
-  v1::DrillSpec* const spec = &arguments->rollout;
+void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
   spec->set_scenario(v1::SCENARIO_ROLLOUT);
-  AddWhat(command, spec->mutable_rollout());
   command
       .add_option_function<std::vector<std::string>>(
           "--canary",
@@ -311,7 +287,13 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
       "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
-      "Pause once the canaries are serving, until `rollout resume` or `rollout abort`");
+      "Pause once the canaries are serving (default: one canary), until `deploy --continue` or `rollout resume`");
+  command
+      .add_flag_callback(
+          "--no-canary", [spec] { spec->mutable_rollout()->set_without_canaries(true); },
+          "Ignore the canaries, and the pause after them, that the description's `deploy` block has")
+      ->excludes("--canary")
+      ->excludes("--pause-after-canaries");
   command
       .add_option_function<uint32_t>(
           "--max-unavailable", [spec](uint32_t nodes) { spec->mutable_rollout()->set_max_unavailable(nodes); },
@@ -355,8 +337,42 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
           "Roll out even if an alert in alerts.none_of is firing or Prometheus is unreachable, for example to deploy a "
           "fix; needs --why. A new alert in alerts.stop_on still stops the rollout")
       ->group("When to stop");
+}
+
+}  // namespace
+
+CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
+                               std::function<void(absl::Duration)> set, BareNumber bare) {
+  return app
+      .add_option_function<std::string>(
+          name,
+          [name = std::string(name), set = std::move(set), bare](const std::string& text) {
+            const absl::StatusOr<absl::Duration> duration =
+                bare == BareNumber::kSeconds ? ParseHumanDuration(text) : ParseHumanDurationWithUnit(text);
+            if (!duration.ok()) throw CLI::ValidationError(name, std::string(duration.status().message()));
+            if (*duration > absl::Hours(24)) throw CLI::ValidationError(name, "must be at most 24h");
+            set(*duration);
+          },
+          what)
+      ->type_name("DURATION");
+}
+
+void AddDrillOptions(CLI::App& start, Arguments* arguments) {
+  AddScenario(start, &arguments->drill, &arguments->other_scenario);
+  AddVisitOptions(start, &arguments->drill);
+  AddGroup(start, kManyClusters, [&] { AddWaveOptions(start, &arguments->fleet); });
+}
+
+void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
+  AddWhat(command, arguments->rollout.mutable_rollout());
+  AddHowToRollOut(command, &arguments->rollout);
   AddGroup(command, kManyClusters, [&] { AddWaveOptions(command, &arguments->fleet); });
   AddGroup(command, kManyClusters, [&] { AddRolloutWaveOptions(command, &arguments->fleet); });
+}
+
+void AddDeploymentOptions(CLI::App& command, Arguments* arguments) {
+  AddTarget(command, arguments->rollout.mutable_rollout());
+  AddHowToRollOut(command, &arguments->rollout);
 }
 
 }  // namespace jettyfleet

@@ -11,6 +11,8 @@
 #include "absl/strings/string_view.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
+#include "client/deploy/deploy_commands.h"
+#include "client/setup/setup_command.h"
 
 namespace jettyfleet {
 
@@ -46,6 +48,24 @@ void AddDrillOptions(CLI::App& start, Arguments* arguments);
 // The same of `rollout plan` and `start`.
 void AddRolloutOptions(CLI::App& command, Arguments* arguments);
 
+// Adds those of them that a rollout of one archive to one cluster has, for `deploy`.
+void AddDeploymentOptions(CLI::App& command, Arguments* arguments);
+
+// Adds the options that say how a file is stored, for `archive push` and `deploy`.
+void AddArchiveOptions(CLI::App& command, Arguments* arguments);
+
+// These add all options of the command that they are named after.
+void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
+void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
+void AddSetupOptions(CLI::App& command, SetupArguments* setup);
+
+// Adds the cluster's name, which may be a positional argument or follow --cluster.
+CLI::Option* AddClusterArgument(CLI::App& command, std::string* cluster,
+                                const char* what = "The cluster's name; optional if there is only one");
+
+// Puts an example below the help of each command, and the everyday commands at the top of the program's help.
+void AddExamples(CLI::App& app);
+
 // The commands of `jettyfleet pki`, each of which `add` makes.
 void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* what, CommandFunction run)>& add,
                     Arguments* arguments);
@@ -64,6 +84,9 @@ Completion CompletionOf(const CLI::App& app, const std::vector<std::string>& wor
 // The first of `words` that takes the fewest letters put in, left out, changed or swapped with their neighbour; empty
 // where all take more than two, or as many as the word has.
 std::string NearestWord(absl::string_view typed, const std::vector<std::string>& words);
+
+// Returns the command below `parent` that somebody who typed `word` there most likely means, or "".
+std::string SuggestCommand(const CLI::App& parent, const std::string& word);
 
 }  // namespace jettyfleet
 

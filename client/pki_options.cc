@@ -5,7 +5,7 @@ namespace jettyfleet {
 namespace {
 
 void AddAuthority(CLI::App* command, Arguments* arguments) {
-  command->add_option("--dir", arguments->pki.directory, "The CA's directory")->required();
+  command->add_option("--dir", arguments->pki.directory, "The CA's directory")->capture_default_str();
 }
 
 void AddIssueOptions(CLI::App* issue, Arguments* arguments) {
@@ -13,7 +13,11 @@ void AddIssueOptions(CLI::App* issue, Arguments* arguments) {
   issue->add_option("--role", arguments->pki.role, "coordinator, agent, lb, operator or viewer")->required();
   issue->add_option("--name", arguments->name, "The node's, host's or person's name; omit it for a coordinator");
   issue->add_option("--cluster", arguments->cluster, "The agent's cluster");
-  issue->add_option("--out", arguments->out, "Where to write ca.pem, cert.pem and key.pem")->required();
+  CLI::Option_group* const where = issue->add_option_group("output");
+  where->add_option("--out", arguments->out, "Where to write ca.pem, cert.pem and key.pem");
+  where->add_option("--bundle", arguments->pki.bundle,
+                    "Write them and the coordinator's address into this one file, for JETTYFLEET_CREDENTIALS");
+  where->require_option(1);
   issue->add_option("--days", arguments->pki.days, "Validity period in days")
       ->transform(DurationAsDays)
       ->capture_default_str();
@@ -34,7 +38,7 @@ void AddHostsOptions(CLI::App* hosts, Arguments* arguments) {
       ->add_option("--haproxy-socket", arguments->pki.haproxy_socket,
                    "Path of HAProxy's admin socket on the load balancer hosts")
       ->capture_default_str();
-  hosts->add_option("--out", arguments->out, "Output directory")->required();
+  hosts->add_option("--out", arguments->out, "Output directory; - prints the file of a single host")->required();
   hosts->add_option("--days", arguments->pki.days, "Validity period in days")
       ->transform(DurationAsDays)
       ->capture_default_str();
@@ -77,7 +81,7 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
                     Arguments* arguments) {
   PkiArguments& pki = arguments->pki;
   CLI::App* const init = add("init", "Create a fleet's certificate authority (CA)", RunPkiInit);
-  init->add_option("--dir", pki.directory, "Directory in which to create the CA")->required();
+  init->add_option("--dir", pki.directory, "Directory in which to create the CA")->capture_default_str();
   init->add_option("--fleet", pki.fleet, "The fleet's name")->required();
   init->add_option("--days", pki.authority_days, "Validity period of the CA in days")
       ->transform(DurationAsDays)

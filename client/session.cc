@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "client/console.h"
 #include "client/coordinators.h"
+#include "client/credentials_bundle.h"
 #include "common/json.h"
 #include "common/proto_time.h"
 #include "common/render/text.h"
@@ -53,6 +54,18 @@ bool HasStoppedWaiting(const grpc::Status& status) {
   return status.error_code() == grpc::DEADLINE_EXCEEDED && !lower.empty() && !absl::StrContains(lower, "deadline");
 }
 
+std::string CertificateSource(const Settings& settings) {
+  return settings.bundle.has_value() ? kCredentialsVariable : settings.certs;
+}
+
+absl::StatusOr<TlsMaterial> LoadOwnCertificate(const Settings& settings) {
+  if (!settings.bundle.has_value()) return LoadTlsFiles(TlsFilesIn(settings.certs), absl::Now());
+  const HostFile& bundle = *settings.bundle;
+  const std::string place = absl::StrCat("in ", kCredentialsVariable);
+  return CheckTlsTexts({kCredentialsVariable, place, place},
+                       {bundle.ca_pem, bundle.own.certificate_pem, bundle.own.key_pem}, absl::Now());
+}
+
 std::string Explain(const grpc::Status& status, const Settings& settings) {
   const std::string& what = status.error_message();
   const std::string lower = absl::AsciiStrToLower(what);
@@ -65,8 +78,9 @@ std::string Explain(const grpc::Status& status, const Settings& settings) {
       }
       return absl::StrCat("the coordinator cannot be reached: ", settings.coordinator, ": ", what,
                           "; check that it is running at that address (--coordinator) and that ",
-                          settings.insecure ? "it runs without TLS too (--insecure)"
-                                            : absl::StrCat(settings.certs, " is for the same fleet (--certs)"));
+                          settings.insecure
+                              ? "it runs without TLS too (--insecure)"
+                              : absl::StrCat(CertificateSource(settings), " is for the same fleet (--certs)"));
     case grpc::DEADLINE_EXCEEDED:
       if (HasStoppedWaiting(status)) {
         return absl::StrCat(what,
@@ -122,22 +136,28 @@ ExitCode Session::Open() {
     if (!credentials.ok()) return FailUsage(console_, absl::StrCat("--insecure: ", credentials.status().message()));
     return Dial(*credentials);
   }
-  if (std::error_code error; !std::filesystem::exists(settings_.certs, error) && !error) {
-    PrintError(console_, absl::StrCat("no certificate in ", settings_.certs,
-                                      "; ask your administrator for one, or give its directory with --certs"));
+  const bool has_bundle = settings_.bundle.has_value();
+  if (std::error_code error; !has_bundle && !std::filesystem::exists(settings_.certs, error) && !error) {
+    PrintError(console_,
+               absl::StrCat("no certificate in ", settings_.certs,
+                            "; ask your administrator for one, or give its directory with --certs. A pipeline "
+                            "sets ",
+                            kCredentialsVariable));
     return kExitUnreachable;
   }
-  const auto own = LoadTlsFiles(TlsFilesIn(settings_.certs), absl::Now());
+  const auto own = LoadOwnCertificate(settings_);
   const auto credentials = own.ok() ? PeerCredentials(*own) : own.status();
   if (!credentials.ok()) {
-    PrintError(console_, absl::StrCat(credentials.status().message(), "; use --certs for a different directory"));
+    PrintError(console_, absl::StrCat(credentials.status().message(),
+                                      has_bundle ? "" : "; use --certs for a different directory"));
     return kExitUnreachable;
   }
   if (const ExitCode dialled = Dial(*credentials); dialled != kExitYes) return dialled;
   const std::string note = CertificateNote(ToProto(own->info.not_after), absl::Now());
   // A script may read both streams as one.
   if (!note.empty() && settings_.output == Output::kTable) {
-    PrintError(console_, absl::StrCat(settings_.certs, ": your ", note, "; ask for a new one (jettyfleet pki issue)"));
+    PrintError(console_, absl::StrCat(CertificateSource(settings_), ": your ", note,
+                                      "; ask for a new one (jettyfleet pki issue)"));
   }
   return kExitYes;
 }

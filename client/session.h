@@ -111,12 +111,27 @@ class Session {
   template <typename Stub, typename Request, typename Response, typename Take>
   grpc::Status Read(StreamRpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual, Take take,
                     InterruptWatch* interrupts = nullptr) const {
+    const auto take_all = [&take](Response& response) {
+      take(response);
+      return true;
+    };
+    return ReadWhile(rpc, request, usual, take_all, interrupts);
+  }
+
+  // Does the same, but cancels the stream as soon as `take` returns false.
+  template <typename Stub, typename Request, typename Response, typename Take>
+  grpc::Status ReadWhile(StreamRpc<Stub, Request, Response> rpc, const Request& request, absl::Duration usual,
+                         Take take, InterruptWatch* interrupts = nullptr) const {
     if (grpc::Status known = CheckSafeguards(request); !known.ok()) return known;
     Stub stub(channel_);
     const auto context = Context(usual);
     if (interrupts != nullptr) interrupts->OnInterrupt([&context] { context->TryCancel(); });
     const auto stream = (stub.*rpc)(context.get(), request);
-    for (Response response; stream->Read(&response);) take(response);
+    bool wants_more = true;
+    for (Response response; stream->Read(&response);) {
+      wants_more = wants_more && take(response);
+      if (!wants_more) context->TryCancel();
+    }
     const grpc::Status status = stream->Finish();
     if (interrupts != nullptr) interrupts->OnInterrupt(nullptr);
     return status;

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 
 #include "absl/strings/match.h"
@@ -186,6 +187,21 @@ int SpawnInOwnGroup(const std::string& program, const std::vector<std::string>& 
 int BecomeProgram(const std::vector<std::string>& argv, const std::vector<std::string>& environment) {
   execve(argv.front().c_str(), Pointers(argv).data(), Pointers(environment).data());
   return errno;
+}
+
+ShellResult RunInUsersShell(const std::string& script) {
+  constexpr std::size_t kKeptOutputBytes = 64 << 10;
+  ShellResult result;
+  FILE* const shell = popen(absl::StrCat("exec 2>&1 </dev/null; set -e\n", script).c_str(), "re");
+  if (shell == nullptr) return {.output = std::strerror(errno)};
+  char piece[4096];
+  for (std::size_t got = 0; (got = std::fread(piece, 1, sizeof piece, shell)) > 0;) {
+    result.output.append(piece, got);
+    if (result.output.size() > kKeptOutputBytes) result.output.erase(0, result.output.size() - kKeptOutputBytes);
+  }
+  const int status = pclose(shell);
+  result.has_succeeded = WIFEXITED(status) && WEXITSTATUS(status) == 0;
+  return result;
 }
 
 }  // namespace jettyfleet

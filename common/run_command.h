@@ -35,6 +35,16 @@ struct CommandInput {
 CommandOutput RunCommand(const std::vector<std::string>& argv, absl::Duration deadline,
                          std::size_t limit_bytes = 4 << 20, const CommandInput& input = {});
 
+struct ShellResult {
+  bool has_succeeded = false;
+  // This is the end of what the script wrote to standard output and standard error.
+  std::string output;
+};
+
+// Runs a script with `sh -e` for the person at the client. Unlike all other programs it gets that person's environment
+// and terminal, so that ssh and sudo find their agents and can ask their questions. No daemon may call it.
+ShellResult RunInUsersShell(const std::string& script);
+
 // Starting another program: as a child with its pipes, or in place of this one.
 
 // A name with a '/' is a path and stays as it is, there or not. Others are looked up in /usr/sbin, /usr/bin, /sbin and

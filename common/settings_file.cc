@@ -115,7 +115,10 @@ class FullHelp : public CLI::Formatter {
   }
 
   std::string make_footer(const CLI::App* command) const override {
-    return command->get_footer().empty() ? "" : Wrapped("", command->get_footer(), 0);
+    std::string footer;
+    for (const absl::string_view paragraph : absl::StrSplit(command->get_footer(), '\n', absl::SkipEmpty()))
+      absl::StrAppend(&footer, footer.empty() ? "" : "\n", Wrapped("", std::string(paragraph), 0));
+    return footer;
   }
 
   std::string make_subcommands(const CLI::App* command, CLI::AppFormatMode mode) const override {

@@ -147,6 +147,7 @@ absl::StatusOr<LocalArchive> OpenLocalArchive(const std::string& path, v1::Relea
   if (!checked.ok()) return checked.status();
   archive.kind = checked->kind;
   archive.left_out = checked->left_out;
+  archive.manifest_version = checked->manifest_version;
   const absl::StatusOr<Sha256> hash = HashDescriptor(archive.file.get(), path, archive.size);
   if (!hash.ok()) return hash.status();
   archive.sha256 = hash->HexSoFar();

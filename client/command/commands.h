@@ -53,12 +53,15 @@ struct RouteArguments {
   uint32_t budget_failures = 0;
 };
 
+inline constexpr char kUsualAuthorityDirectory[] = "/etc/jettyfleet/authority";
+
 struct PkiArguments {
-  std::string directory;           // the authority's
+  std::string directory = kUsualAuthorityDirectory;
   std::string replaced_directory;  // of the authority that it replaces
   std::string fleet;
   std::string role;
   std::string serial;
+  std::string bundle;
   int authority_days = kAuthorityDays;
   int days = kCertificateDays;
   int within_days = 30;
@@ -89,6 +92,7 @@ struct Arguments {
   std::string state;
   std::string since;
   std::string until;
+  std::string url;
   absl::Duration wait;  // for other operations on the cluster, at most
   absl::Duration out_for;
   bool skip_smoke_test = false;
@@ -140,6 +144,8 @@ Request RequestOf(const Arguments& arguments) {
 ExitCode RunStatus(Session& session, const Arguments& arguments);
 // All of them at a glance, or those with such labels; yes however they are.
 ExitCode RunClusters(Session& session, const Arguments& arguments);
+// Lists what runs where, in one cluster, in all, or in those with such labels.
+ExitCode RunReleases(Session& session, const Arguments& arguments);
 ExitCode RunDiscover(Session& session, const Arguments& arguments);
 // Yes only when everything is as described.
 ExitCode RunVerify(Session& session, const Arguments& arguments);
@@ -177,6 +183,8 @@ ExitCode RunPlan(Session& session, const Arguments& arguments);
 ExitCode RunApply(Session& session, const Arguments& arguments);
 // Prints a description of what the cluster has, made by hand or not, whose plan is empty.
 ExitCode RunDescribe(Session& session, const Arguments& arguments);
+// Returns the description as YAML, with the remarks as comments above it.
+std::string DescriptionWithRemarks(const v1::DescribeResponse& response);
 // `describe --configuration`: writes what a node has, a folder for each place, as `archive push` takes them.
 ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments);
 // Needs no coordinator. `host` empty: the one configuration that all load balancers share.
@@ -340,6 +348,14 @@ ExitCode FollowOrTell(Session& session, InterruptWatch& interrupts, const std::s
 // for `longest` at most. Says for whom it waits. The status of the last call.
 grpc::Status StartInTurn(Session& session, InterruptWatch& interrupts, const std::string& cluster,
                          absl::Duration longest, const std::function<grpc::Status()>& start);
+
+// Does the same for a rollout, which starts after those with an earlier `requested_at`. It also waits for a coordinator
+// that restarts, and prints the answer's warnings.
+grpc::Status StartRolloutInTurn(Session& session, InterruptWatch& interrupts, v1::StartRolloutRequest request,
+                                absl::Duration longest, v1::StartRolloutResponse* response);
+
+// Converts a time of this host's clock to the coordinator's, whose `status` has just arrived.
+google::protobuf::Timestamp CoordinatorTimeOf(absl::Time local, const v1::ClusterStatus& status);
 
 // Asks once for a drill or rollout to begin.
 template <typename Request, typename Response>

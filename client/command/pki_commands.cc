@@ -16,6 +16,7 @@
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/coordinators.h"
+#include "client/credentials_bundle.h"
 #include "client/session.h"
 #include "common/file.h"
 #include "common/identity.h"
@@ -233,6 +234,26 @@ ExitCode ReissueAll(const Console& console, const Arguments& arguments, const st
   return kExitYes;
 }
 
+absl::StatusOr<CertificateInfo> IssueBundle(const Session& session, const PkiArguments& pki, const Identity& identity,
+                                            absl::Time now) {
+  if (identity.role != Role::kOperator && identity.role != Role::kViewer)
+    return absl::InvalidArgumentError("--bundle is for the roles operator and viewer; for a host, use 'pki hosts'");
+  if (access(pki.bundle.c_str(), F_OK) == 0)
+    return absl::AlreadyExistsError(absl::StrCat(pki.bundle, ": already exists; choose another --bundle"));
+  HostFile settings;
+  settings.coordinators = CoordinatorsIn(session.settings().coordinator);
+  for (const std::string& coordinator : settings.coordinators) {
+    if (absl::Status checked = CheckHostAndPort(coordinator); !checked.ok()) return checked;
+    if (!IsLoopback(coordinator)) continue;
+    PrintError(session.console(), absl::StrCat("warning: the bundle has the address ", coordinator,
+                                               ", which only this host can reach; set another with --coordinator"));
+  }
+  const absl::StatusOr<IssuedText> issued = IssueAsText(pki.directory, identity, pki.days, std::move(settings), now);
+  if (!issued.ok()) return issued.status();
+  if (absl::Status written = WriteNewFile(pki.bundle, MakeBundle(issued->text), 0600); !written.ok()) return written;
+  return issued->info;
+}
+
 }  // namespace
 
 ExitCode RunPkiInit(Session& session, const Arguments& arguments) {
@@ -249,9 +270,11 @@ ExitCode RunPkiIssue(Session& session, const Arguments& arguments) {
   const absl::StatusOr<Role> role = ParseRole(pki.role);
   if (!role.ok()) return FailUsage(session.console(), role.status().message());
   const absl::Time now = absl::Now();
+  const Identity identity{"", *role, arguments.cluster, arguments.name};
   const absl::StatusOr<CertificateInfo> issued =
-      IssueTo(pki.directory, Identity{"", *role, arguments.cluster, arguments.name},
-              {.days = pki.days, .dns_names = pki.dns_names}, arguments.out, now);
+      pki.bundle.empty()
+          ? IssueTo(pki.directory, identity, {.days = pki.days, .dns_names = pki.dns_names}, arguments.out, now)
+          : IssueBundle(session, pki, identity, now);
   if (!issued.ok()) return FailUsage(session.console(), issued.status().message());
   return PrintCertificate(session, *issued, now);
 }
@@ -281,11 +304,19 @@ ExitCode RunPkiHosts(Session& session, const Arguments& arguments) {
     return FailUsage(console, path.message());
   const absl::StatusOr<std::vector<WantedHost>> wanted = WantedHosts(arguments);
   if (!wanted.ok()) return FailUsage(console, wanted.status().message());
+  const bool prints = arguments.out == "-";
+  if (prints && wanted->size() > 1) return FailUsage(console, "--out - works for one host at a time");
   const absl::Time now = absl::Now();
   for (const WantedHost& host : *wanted) {
     HostFile file;
     file.coordinators = coordinators;
     if (host.has_haproxy) file.haproxy_socket = arguments.pki.haproxy_socket;
+    if (prints) {
+      const auto text = IssueAsText(arguments.pki.directory, host.identity, arguments.pki.days, std::move(file), now);
+      if (!text.ok()) return FailUsage(console, text.status().message());
+      console.out << text->text << std::flush;
+      return kExitYes;
+    }
     const absl::StatusOr<CertificateInfo> issued =
         IssueHostFile(arguments.pki.directory, host.identity, arguments.pki.days, std::move(file), host.path, now);
     if (!issued.ok()) return FailUsage(console, issued.status().message());

@@ -34,6 +34,7 @@ struct DescriptionFile {
 grpc::Status Describe(Session& session, const Arguments& arguments, v1::DescribeResponse* response) {
   auto request = RequestOf<v1::DescribeRequest>(arguments);
   request.set_stored(arguments.stored);
+  request.set_url(arguments.url);
   return session.Call(&FleetStub::Describe, request, response, kUsualPlan);
 }
 
@@ -55,6 +56,10 @@ ExitCode ReadDescription(Session& session, const Arguments& arguments, Descripti
   std::vector<std::string> warnings;
   absl::StatusOr<v1::ClusterDescription> parsed = text.ok() ? ParseDescription(*text, name, &warnings) : text.status();
   if (!parsed.ok()) return FailUsage(session.console(), parsed.status().message());
+  if (!arguments.cluster.empty() && arguments.cluster != parsed->cluster()) {
+    return FailUsage(session.console(),
+                     absl::StrCat(name, " describes cluster ", parsed->cluster(), ", not ", arguments.cluster));
+  }
   for (std::string& warning : WarningsOnDescription(*text, name)) warnings.push_back(std::move(warning));
   for (const std::string& warning : warnings) PrintError(session.console(), "warning: " + warning);
   *file = {name, *std::move(text)};
@@ -119,9 +124,13 @@ ExitCode RunDescribe(Session& session, const Arguments& arguments) {
   if (!status.ok()) return session.Fail(status);
   // A description of a later version may hold what this one cannot write as YAML.
   if (session.json()) return session.Print(response, "");
-  // As comments, so that what was printed is a description as it stands.
-  for (const std::string& remark : response.remarks()) session.console().out << "# " << Harmless(remark) << "\n";
-  return session.Print(response, EmitDescription(response.description()));
+  return session.Print(response, DescriptionWithRemarks(response));
+}
+
+std::string DescriptionWithRemarks(const v1::DescribeResponse& response) {
+  std::string text;
+  for (const std::string& remark : response.remarks()) absl::StrAppend(&text, "# ", Harmless(remark), "\n");
+  return text + EmitDescription(response.description());
 }
 
 namespace {

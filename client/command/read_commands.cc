@@ -18,6 +18,7 @@
 #include "common/description/label.h"
 #include "common/json.h"
 #include "common/proto_time.h"
+#include "common/render/deploy_view.h"
 #include "common/render/fleet_views.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
@@ -288,6 +289,15 @@ std::vector<std::string> KnownWords(Session& session, Asked asked) {
     }
   }
   return words;
+}
+
+ExitCode RunReleases(Session& session, const Arguments& arguments) {
+  v1::ReleaseList list;
+  const auto add = [&list](v1::GetStatusResponse* page) {
+    for (const v1::ClusterStatus& cluster : page->clusters()) AddReleases(cluster, &list);
+  };
+  const ExitCode read = ReadClusters(session, arguments.selector, RequestOf<v1::GetStatusRequest>(arguments), add);
+  return read == kExitYes ? session.Print(list, RenderReleases(list, absl::Now(), session.console().colour)) : read;
 }
 
 ExitCode ChooseClusters(Session& session, const std::string& selector, v1::GetStatusResponse* chosen) {

@@ -44,6 +44,27 @@ ExitCode PlanOne(Session& session, const v1::DrillSpec& spec) {
   });
 }
 
+ExitCode StartOne(Session& session, const Arguments& arguments) {
+  auto request = RequestOf<v1::StartRolloutRequest>(arguments);
+  *request.mutable_spec() = SpecOf(arguments, arguments.cluster);
+  if (arguments.wait > absl::ZeroDuration()) {
+    const absl::Time began = absl::Now();
+    auto question = RequestOf<v1::GetStatusRequest>(arguments);
+    question.set_worst(1);
+    v1::GetStatusResponse status;
+    if (const grpc::Status asked = session.Call(&FleetStub::GetStatus, question, &status); !asked.ok())
+      return session.Fail(asked);
+    if (!status.clusters().empty())
+      *request.mutable_spec()->mutable_requested_at() = CoordinatorTimeOf(began, status.clusters(0));
+  }
+  // From here on Ctrl-C must not end the program between the start and the word on how to go on.
+  InterruptWatch interrupts;
+  v1::StartRolloutResponse response;
+  const grpc::Status status = StartRolloutInTurn(session, interrupts, request, arguments.wait, &response);
+  if (!status.ok()) return session.FailToStart(status, kLookAtList);
+  return FollowOrTell(session, interrupts, arguments.cluster, response, arguments.detach);
+}
+
 ExitCode StartMany(Session& session, const Arguments& arguments) {
   v1::GetStatusResponse chosen;
   if (const ExitCode choice = ChooseClusters(session, arguments.selector, &chosen); choice != kExitYes) return choice;
@@ -65,6 +86,7 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
   for (const v1::ClusterStatus& one : chosen.clusters()) {
     v1::StartRolloutResponse response;
     const grpc::Status status = Begin(session, &FleetStub::StartRollout, SpecOf(arguments, one.cluster()), &response);
+    for (const std::string& warning : response.warnings()) PrintError(session.console(), "warning: " + warning);
     if (!status.ok()) {
       note(session.FailToStart(status, kLookAtList));
     } else if (arguments.detach) {
@@ -115,13 +137,13 @@ ExitCode RunRolloutPlan(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunRolloutStart(Session& session, const Arguments& arguments) {
+  if (arguments.dry_run) return RunRolloutPlan(session, arguments);
   const v1::DrillSpec spec = SpecOf(arguments, arguments.cluster);
   if (spec.despite_alerts() && spec.why().empty()) {
     return FailUsage(session.console(), "--despite-alerts needs a reason for the journal; add --why TEXT");
   }
   if (AsksForWaves(arguments.fleet)) return RunFleetStart(session, arguments, spec, /*only_plan=*/false);
-  if (!arguments.selector.empty()) return StartMany(session, arguments);
-  return StartOperation(session, &FleetStub::StartRollout, spec, arguments, kLookAtList);
+  return arguments.selector.empty() ? StartOne(session, arguments) : StartMany(session, arguments);
 }
 
 ExitCode RunRolloutRollback(Session& session, const Arguments& arguments) {

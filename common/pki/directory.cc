@@ -139,19 +139,27 @@ absl::StatusOr<CertificateInfo> IssueTo(const std::string& directory, const Iden
   return issued->info;
 }
 
-absl::StatusOr<CertificateInfo> IssueHostFile(const std::string& directory, const Identity& identity, int days,
-                                              HostFile settings, const std::string& path, absl::Time now) {
-  if (absl::Status free = CheckNotThere({path}); !free.ok()) return free;
+absl::StatusOr<IssuedText> IssueAsText(const std::string& directory, const Identity& identity, int days,
+                                       HostFile settings, absl::Time now) {
   absl::StatusOr<IssuedFiles> issued = Issue(directory, identity, {.days = days}, now);
   if (!issued.ok()) return issued.status();
   settings.own = std::move(issued->own);
   settings.ca_pem = std::move(issued->ca_pem);
+  const bool is_host = identity.role == Role::kAgent || identity.role == Role::kLb;
   const std::string about = absl::StrCat(
       "For ", DescribeIdentity(identity), ", valid until ",
-      absl::FormatTime("%Y-%m-%d", issued->info.not_after, absl::UTCTimeZone()),
-      ". It contains a private key: copy it only to that host.\nRun there as root: jettyfleet-agent join FILE");
+      absl::FormatTime("%Y-%m-%d", issued->info.not_after, absl::UTCTimeZone()), ". It contains a private key",
+      is_host ? ": copy it only to that host.\nRun there as root: jettyfleet-agent join FILE" : ".");
+  return IssuedText{FormatHostFile(settings, about), issued->info};
+}
+
+absl::StatusOr<CertificateInfo> IssueHostFile(const std::string& directory, const Identity& identity, int days,
+                                              HostFile settings, const std::string& path, absl::Time now) {
+  if (absl::Status free = CheckNotThere({path}); !free.ok()) return free;
+  const absl::StatusOr<IssuedText> issued = IssueAsText(directory, identity, days, std::move(settings), now);
+  if (!issued.ok()) return issued.status();
   if (absl::Status made = MakeDirectory(std::filesystem::path(path).parent_path()); !made.ok()) return made;
-  if (absl::Status written = WriteNewFile(path, FormatHostFile(settings, about), 0600); !written.ok()) return written;
+  if (absl::Status written = WriteNewFile(path, issued->text, 0600); !written.ok()) return written;
   return issued->info;
 }
 

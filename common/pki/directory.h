@@ -42,6 +42,14 @@ absl::StatusOr<CertificateInfo> IssueTo(const std::string& directory, const Iden
 absl::StatusOr<CertificateInfo> IssueHostFile(const std::string& directory, const Identity& identity, int days,
                                               HostFile settings, const std::string& path, absl::Time now);
 
+struct IssuedText {
+  std::string text;
+  CertificateInfo info;
+};
+// Returns what IssueHostFile would write, so that the key need not touch a disk.
+absl::StatusOr<IssuedText> IssueAsText(const std::string& directory, const Identity& identity, int days,
+                                       HostFile settings, absl::Time now);
+
 // What whoever holds the authority's key shows the coordinator: it is in memory only, for one call, and on no record.
 struct AuthorityVoice {
   CertifiedKey own;  // a coordinator's, that cannot serve

@@ -84,6 +84,8 @@ JunitCase NodeCase(const v1::OperationReport& report, const v1::NodeReport& node
     Judge(Result::kFailure, TypeOf(report.state()), node.problem(), &out);
   } else if (node.step() == v1::NODE_STEP_DONE) {
     return out;
+  } else if (report.state() == v1::OPERATION_STATE_PAUSED && !visited) {
+    Judge(Result::kSkipped, "", "the rollout has paused before this node", &out);
   } else if (!ended) {
     Judge(Result::kError, TypeOf(report.state()),
           absl::StrCat("not known yet: the drill is still running (", StepName(node.step()), ")"), &out);
@@ -113,7 +115,9 @@ JunitCase WholeCase(const v1::OperationReport& report) {
   if (report.has_traffic()) AddTrafficProperties("", report.traffic(), &out);
   out.output = absl::StrJoin(report.remarks(), "\n");
   const std::string type = TypeOf(report.state());
-  if (!HasEnded(report.state())) {
+  if (report.state() == v1::OPERATION_STATE_PAUSED) {
+    Judge(Result::kSkipped, "", "the rollout has paused", &out);
+  } else if (!HasEnded(report.state())) {
     Judge(Result::kError, type, "not known yet: the drill is still running", &out);
   } else if (report.state() != v1::OPERATION_STATE_PASSED) {
     Judge(Result::kFailure, type, report.reason().empty() ? absl::StrCat(type, ", without a reason") : report.reason(),

@@ -37,14 +37,16 @@ std::string ReleaseWords(const std::string& sha256, const Names& names) {
   return found == names.end() ? Digest(sha256) : found->second;
 }
 
-void AddNodes(const v1::OperationReport& rollout, const Names& names, Table* table) {
+void AddNodes(const v1::OperationReport& rollout, const Names& names, bool names_cluster, Table* table) {
+  const std::string what =
+      RolloutWords(rollout.spec().rollout()) + (names_cluster ? " on " + rollout.spec().cluster() : "");
   bool first = true;
   for (const v1::NodeReport& node : rollout.nodes()) {
     const bool changed = !node.release().sha256().empty();
     table->AddRow({{first ? rollout.id() : ""},
                    {first ? DateTimeText(rollout.began_at()) : ""},
                    {first ? rollout.spec().who() : ""},
-                   {first ? RolloutWords(rollout.spec().rollout()) : ""},
+                   {first ? what : ""},
                    first ? StateCell(rollout.state()) : Cell{""},
                    {node.node()},
                    {changed ? ReleaseWords(node.release().before_sha256(), names) : ""},
@@ -243,7 +245,10 @@ std::string RenderRolloutHistory(const v1::ListOperationsResponse& operations, b
   });
   Table table({{"ID"}, {"BEGAN"}, {"WHO"}, {"WHAT"}, {"STATE"}, {"NODE"}, {"FROM"}, {"TO"}, {"WHY"}});
   const Names names = NamesIn(rollouts);
-  for (const v1::OperationReport* const rollout : rollouts) AddNodes(*rollout, names, &table);
+  const bool has_several_clusters = std::any_of(rollouts.begin(), rollouts.end(), [&rollouts](const auto* one) {
+    return one->spec().cluster() != rollouts.front()->spec().cluster();
+  });
+  for (const v1::OperationReport* const rollout : rollouts) AddNodes(*rollout, names, has_several_clusters, &table);
   return table.empty() ? "no rollout yet; preview one with: jettyfleet rollout plan --archive NAME:VERSION\n"
                        : table.Render(colour);
 }

@@ -101,13 +101,16 @@ absl::StatusOr<TlsMaterial> LoadTlsFiles(const TlsFiles& files, absl::Time now) 
   absl::StatusOr<std::string> key = Read("key", files.key);
   if (!key.ok()) return key.status();
   if (absl::Status mode = CheckKeyMode(files.key); !mode.ok()) return mode;
+  return CheckTlsTexts(files, {*std::move(ca), *std::move(certificate), *std::move(key)}, now);
+}
 
-  absl::StatusOr<CertificateInfo> info = InspectCertificate(*certificate);
+absl::StatusOr<TlsMaterial> CheckTlsTexts(const TlsFiles& files, TlsMaterial material, absl::Time now) {
+  absl::StatusOr<CertificateInfo> info = InspectCertificate(material.certificate_pem);
   if (!info.ok()) return Wrong("certificate", files.certificate, info.status().message());
   absl::StatusOr<Identity> identity = ParseIdentity(info->uri);
   if (!identity.ok()) return Wrong("certificate", files.certificate, identity.status().message());
-  TlsMaterial material{*std::move(ca), *std::move(certificate), *std::move(key), *std::move(identity),
-                       *std::move(info)};
+  material.identity = *std::move(identity);
+  material.info = *std::move(info);
   if (absl::Status good = CheckMaterial(files, material, now); !good.ok()) return good;
   return material;
 }

@@ -42,6 +42,9 @@ struct TlsMaterial {
 // files are good for all that is known, but this user may not read them, or others may read the key.
 absl::StatusOr<TlsMaterial> LoadTlsFiles(const TlsFiles& files, absl::Time now);
 
+// Checks the three texts of `material` in the same way, and fills in the rest. `files` only name them in messages.
+absl::StatusOr<TlsMaterial> CheckTlsTexts(const TlsFiles& files, TlsMaterial material, absl::Time now);
+
 // A program's own certificate, followed in its files: a new one is taken without a restart.
 
 // Owned by main; one thread.

@@ -182,7 +182,9 @@ TEST_F(CliTest, JunitIsForWhatHasAResult) {
     const Outcome outcome = Ask(all);
     EXPECT_EQ(outcome.code, 2);
     EXPECT_EQ(outcome.out, "");
-    EXPECT_EQ(outcome.err, "jettyfleet: -o junit is supported only by check, drill show and rollout show\n");
+    EXPECT_EQ(outcome.err,
+              "jettyfleet: -o junit is supported only by check, drill show and rollout show; deploy and rollback have "
+              "--junit FILE\n");
   }
 }
 
@@ -370,7 +372,8 @@ TEST_F(CliTest, TheStoredDescriptionNeedsNoFile) {
   EXPECT_EQ(service().applied.description().cluster(), "blue");
   const std::string file = Write("good.yaml", kGoodYaml);
   EXPECT_EQ(Ask({"apply", "--stored", "-f", file}).code, 2);
-  EXPECT_EQ(Ask({"apply", "-f", file, "blue"}).code, 2) << "the file names the cluster";
+  EXPECT_EQ(Ask({"apply", "-f", file, "--cluster", "blue"}).code, 0);
+  EXPECT_EQ(Ask({"apply", "-f", file, "green"}).code, 2) << "the file names another cluster";
 }
 
 TEST_F(CliTest, BadYamlIsAUsageErrorWithItsPlace) {

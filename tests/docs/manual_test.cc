@@ -95,6 +95,7 @@ TEST(ManualTest, TheRightsOfEachCommandAreThoseOfItsCall) {
       {"backup", "Backup"},
       {"check", "Check"},
       {"clusters", "GetStatus"},
+      {"deploy", "StartRollout"},
       {"describe", "Describe"},
       {"discover", "Discover"},
       {"access test", "TestAccess"},
@@ -112,13 +113,16 @@ TEST(ManualTest, TheRightsOfEachCommandAreThoseOfItsCall) {
       {"node back", "ReturnNode"},
       {"node out", "StartRollout"},
       {"notify test", "TestNotices"},
+      {"releases", "GetStatus"},
       {"report", "ReadYear"},
       {"restore", "Restore"},
+      {"rollback", "RollbackRollout"},
       {"rollout abort", "AbortOperation"},
       {"rollout history", "ListOperations"},
       {"rollout list", "ListOperations"},
       {"rollout pause", "PauseOperation"},
       {"rollout plan", "PlanRollout"},
+      {"rollout report", "GetOperation"},
       {"rollout resume", "ResumeOperation"},
       {"rollout rollback", "RollbackRollout"},
       {"rollout show", "GetOperation"},
@@ -169,7 +173,7 @@ TEST(ManualTest, ThePageOnRightsHasEachCommandInItsRow) {
   }
 }
 
-// Commands in the pages that say more than their name, by where they stand. `pki` works without a coordinator.
+// Commands in the pages that say more than their name, by where they stand. `pki` and `setup` would change this host.
 std::map<std::string, std::string> QuotedCommands() {
   static const auto* const quoted =
       new std::regex("`jettyfleet ([^`|>;&#]+)[^`]*`|^    (?:[$#] )?jettyfleet ([a-z][^|>;&#]*)");
@@ -184,7 +188,8 @@ std::map<std::string, std::string> QuotedCommands() {
       for (std::sregex_iterator match(line.begin(), line.end(), *quoted), end; match != end; ++match) {
         const std::string command = (*match)[1].str() + (*match)[2].str();
         const bool is_pattern = command.find_first_of("[{") != std::string::npos || absl::StrContains(command, "…");
-        if (is_pattern || absl::StartsWith(command, "pki ") || std::regex_match(command, *only_named)) continue;
+        const bool is_local = absl::StartsWith(command, "pki ") || absl::StartsWith(command, "setup ");
+        if (is_pattern || is_local || std::regex_match(command, *only_named)) continue;
         commands[absl::StrCat(entry.path().string(), ":", number, ": ", command)] = command;
       }
     }
@@ -208,6 +213,19 @@ TEST(ManualTest, EveryQuotedCommandCanBeTyped) {
     EXPECT_THAT(Typed(std::regex_replace(one, std::regex("\\bTIME\\b"), "10s")),
                 testing::Not(testing::HasSubstr(kUsageError)))
         << where;
+  }
+}
+
+TEST(ManualTest, EveryCommandHasAnExampleThatCanBeTyped) {
+  for (const std::string& command : Commands()) {
+    const std::set<std::string> examples =
+        Found(Output("client/jettyfleet help " + command), "^Example: jettyfleet (.*)");
+    ASSERT_EQ(examples.size(), 1u) << command;
+    // A global option that no command supports here stops each one after its options have been read.
+    const std::string example = std::regex_replace(*examples.begin(), std::regex(" -o [a-z]+"), "");
+    EXPECT_THAT(Typed(example + (command == "report" || absl::EndsWith(command, " report") ? " -o junit" : " -o html")),
+                testing::HasSubstr("is supported only by"))
+        << example;
   }
 }
 

@@ -61,6 +61,11 @@ COMMANDS = [
     ("administer", "drill", "start", "--scenario", "coordinator", "--why", "test"),
     ("administer", "takeover", "{cluster}", "--why", "test"),
     ("store", "archive", "push", "pushed.war", "--name", "counter", "--version", "access"),
+    ("look", "releases", "{cluster}"), ("look", "rollout", "report", "{drill}"),
+    ("deploy", "deploy", "pushed.war", "{cluster}", "--name", "counter", "--wait", "0", *NO_NODE),
+    ("deploy", "deploy", "counter:none", "{cluster}"),
+    # The recorded cluster has no deployment, so these two end after a look. The lab's deploy.py has them with one.
+    ("look", "deploy", "--continue", "{cluster}"), ("look", "rollback", "{cluster}"),
     # These name no cluster. In a fleet of one they mean that one; tests/lab/cases/access.py has a larger fleet.
     ("look", "clusters"), ("look", "rollout", "history"), ("look", "drill", "compare", "{drill}", "{drill}"),
 ]

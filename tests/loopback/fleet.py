@@ -56,6 +56,11 @@ class FleetTest(unittest.TestCase):
                               cwd=self.folder, env={"HOME": str(self.folder)}, stdin=subprocess.DEVNULL,
                               capture_output=True, text=True, timeout=120)
 
+    def client_with(self, environment, *argv):
+        """Runs the client without any option that says who it is or where the coordinator is."""
+        return subprocess.run([CLIENT, *argv], cwd=self.folder, env={"HOME": str(self.folder), **environment},
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
+
     def succeeds(self, *argv, who="admin"):
         done = self.client(*argv, who=who)
         self.assertEqual(done.returncode, 0, done)

@@ -26,7 +26,8 @@ class RenderedFilesTest(FleetTest):
         self.assertEqual((key.read_text(), key.stat().st_mode & 0o777), (first, 0o600))
 
     def test_a_file_with_a_secret_is_private(self):
-        for kind, path in (("haproxy", f"etc/haproxy/conf.d/jettyfleet-{CLUSTER}.cfg"), ("apache", "jettyfleet/web.members")):
+        files = {"haproxy": f"etc/haproxy/conf.d/jettyfleet-{CLUSTER}.cfg", "apache": "jettyfleet/web.members"}
+        for kind, path in files.items():
             file = self.folder / "out" / path
             self.render(kind)
             self.assertEqual(file.stat().st_mode & 0o777, 0o644)

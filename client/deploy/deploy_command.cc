@@ -1,0 +1,159 @@
+#include <filesystem>
+#include <system_error>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "absl/time/clock.h"
+#include "client/command/archive_upload.h"
+#include "client/command/follow_operation.h"
+#include "client/deploy/deploy_commands.h"
+#include "client/deploy/deployment_run.h"
+#include "client/deploy/release_name.h"
+#include "common/archive/archive_name.h"
+#include "common/archive/release_version.h"
+
+namespace jettyfleet {
+namespace {
+
+// Returns true if the argument is no file, but the NAME:VERSION of an archive that the coordinator has.
+bool NamesStoredArchive(const std::string& argument) {
+  std::error_code ignored;
+  return absl::StrContains(argument, ':') && !absl::StrContains(argument, '/') &&
+         !std::filesystem::exists(argument, ignored);
+}
+
+grpc::Status Upload(DeploymentRun& run, const Arguments& arguments, const LocalArchive& archive, ReleaseName* release) {
+  auto header = RequestOf<v1::PushHeader>(arguments);
+  header.set_cannot_go_back(arguments.cannot_go_back);
+  header.set_name(release->name);
+  const auto push_as = [&](const std::string& version) {
+    header.set_version(version);
+    v1::PushArchiveResponse response;
+    ArchiveUpload upload(run.session(), archive, [](int /*attempt*/) { absl::SleepFor(kLookAgain); });
+    return run.Retry(kMayBeAway, [&] { return upload.Push(header, &response); });
+  };
+  if (!IsSharedByBuilds(release->version)) {
+    const grpc::Status status = push_as(release->version);
+    if (status.error_code() != grpc::ALREADY_EXISTS) return status;
+    // A pipeline that runs again builds other bytes under the same version.
+    PrintError(run.session().console(), absl::StrCat(release->name, " ", release->version,
+                                                     " was pushed before with other content, so this file is ",
+                                                     WithDigest(release->version, archive.sha256)));
+  }
+  release->version = WithDigest(release->version, archive.sha256);
+  return push_as(release->version);
+}
+
+ExitCode Push(DeploymentRun& run, const Arguments& arguments, ReleaseName* release) {
+  const Console& console = run.session().console();
+  const absl::StatusOr<LocalArchive> archive = OpenLocalArchive(arguments.file, arguments.release_kind);
+  if (!archive.ok()) return FailUsage(console, archive.status().message());
+  *release = NameOfFile(arguments.file, archive->manifest_version);
+  if (!arguments.name.empty()) release->name = arguments.name;
+  if (!arguments.version.empty()) release->version = arguments.version;
+  if (const absl::Status named = CheckArchiveName("name", release->name); !named.ok())
+    return FailUsage(console, absl::StrCat(named.message(), "; give one with --name"));
+  const absl::Status numbered =
+      release->version.empty() ? absl::OkStatus() : CheckArchiveName("version", release->version);
+  if (!numbered.ok()) return FailUsage(console, numbered.message());
+  if (const grpc::Status pushed = Upload(run, arguments, *archive, release); !pushed.ok())
+    return run.session().FailMutation(pushed, "jettyfleet archive list");
+  if (!archive->left_out.empty())
+    PrintError(console, absl::StrCat("left out: ", absl::StrJoin(archive->left_out, ", ")));
+  return kExitYes;
+}
+
+// Returns true if nothing else is under way, and all nodes serve with the files that the latest deployment gave them.
+bool IsDeployedAlready(const DeploymentRun& run, const v1::PlanRolloutResponse& plan) {
+  const v1::ReleaseStatus* const release = run.release();
+  if (release == nullptr || release->groups_size() != 1 || !run.cluster().running_operation().empty()) return false;
+  if (!run.cluster().release_problems().empty() || run.cluster().has_next()) return false;
+  const v1::NodesWithRelease& all = release->groups(0);
+  const v1::RolloutSpec& wanted = plan.spec().rollout();
+  // Nodes with several archives have them all in the name of their release.
+  const std::string name = absl::StrCat(" and ", wanted.name(), " ", wanted.version(), " and ");
+  return absl::StrContains(absl::StrCat(" and ", all.release(), " and "), name) &&
+         all.serving_size() == all.nodes_size() &&
+         absl::c_none_of(plan.visits(), [](const v1::PlannedVisit& visit) { return visit.replaced(); });
+}
+
+ExitCode Continue(DeploymentRun& run, const Arguments& arguments) {
+  const auto is_open = [&arguments](const v1::ReleaseStatus& release) {
+    const bool is_meant = arguments.rollout.resource().empty() || arguments.rollout.resource() == release.resource();
+    return is_meant && (release.state() == v1::ReleaseStatus::STATE_PAUSED ||
+                        release.state() == v1::ReleaseStatus::STATE_ROLLING_OUT);
+  };
+  const auto open = absl::c_find_if(run.cluster().releases(), is_open);
+  if (open == run.cluster().releases().end()) {
+    if (!arguments.rollout.resource().empty()) run.SetResource(arguments.rollout.resource());
+    if (run.release() != nullptr && run.release()->state() == v1::ReleaseStatus::STATE_DEPLOYED)
+      return run.Finish(v1::DeployResult::OUTCOME_ALREADY_DEPLOYED, kExitYes);
+    return run.Refuse(
+        {grpc::FAILED_PRECONDITION, "no deployment is paused; 'jettyfleet releases' shows the latest one"});
+  }
+  run.SetResource(open->resource());
+  std::string id = open->deployment().operation_id();
+  if (open->state() == v1::ReleaseStatus::STATE_ROLLING_OUT) return run.Follow(id);
+  const auto request = RequestOf<v1::ResumeOperationRequest>({.id = id, .why = arguments.why});
+  v1::ResumeOperationResponse response;
+  const grpc::Status resumed =
+      run.Retry(kMayBeAway, [&] { return run.session().Call(&FleetStub::ResumeOperation, request, &response); });
+  if (!resumed.ok()) return run.Refuse(resumed);
+  if (!response.operation_id().empty()) id = response.operation_id();
+  // A report from before the end of the pause would be taken for the pause itself.
+  const auto has_gone_on = [](const v1::OperationReport& report) {
+    return report.state() != v1::OPERATION_STATE_PAUSED;
+  };
+  v1::OperationReport report;
+  const ExitCode awaited = run.Await(id, kUsual, has_gone_on, &report);
+  return awaited == kExitYes ? run.Follow(id) : awaited;
+}
+
+}  // namespace
+
+ExitCode RunDeploy(Session& session, const Arguments& given, const DeployArguments& deploy) {
+  Arguments arguments = given;
+  if (deploy.continues && !arguments.file.empty()) {
+    if (!arguments.cluster.empty()) return FailUsage(session.console(), "--continue takes no file, only the cluster");
+    arguments.cluster = std::exchange(arguments.file, "");
+  }
+  if (!deploy.continues && arguments.file.empty())
+    return FailUsage(session.console(), "name the file to deploy, as in 'jettyfleet deploy app.war'");
+  if (arguments.rollout.despite_alerts() && arguments.why.empty())
+    return FailUsage(session.console(), "--despite-alerts needs a reason for the journal; add --why TEXT");
+  DeploymentRun run(session, deploy.junit);
+  if (const ExitCode begun = run.Begin(arguments.cluster); begun != kExitYes) return begun;
+  if (deploy.continues) return Continue(run, arguments);
+
+  const std::size_t colon = arguments.file.find(':');
+  ReleaseName release{arguments.file.substr(0, colon), arguments.file.substr(colon + 1)};
+  if (!NamesStoredArchive(arguments.file)) {
+    if (const ExitCode pushed = Push(run, arguments, &release); pushed != kExitYes) return pushed;
+  }
+  arguments.cluster = run.cluster().cluster();
+  arguments.rollout.mutable_rollout()->set_name(release.name);
+  arguments.rollout.mutable_rollout()->set_version(release.version);
+  if (arguments.dry_run) return RunRolloutPlan(session, arguments);
+
+  auto request = RequestOf<v1::StartRolloutRequest>(arguments);
+  *request.mutable_spec() = arguments.rollout;
+  request.mutable_spec()->set_cluster(arguments.cluster);
+  request.mutable_spec()->set_why(arguments.why);
+  request.set_respects_blackout(!deploy.despite_blackout);
+  // A plan may fail while another operation has the cluster. Whatever is really wrong also refuses the start.
+  v1::PlanRolloutRequest question;
+  *question.mutable_spec() = request.spec();
+  v1::PlanRolloutResponse plan;
+  if (session.Call(&FleetStub::PlanRollout, question, &plan).ok()) {
+    run.SetResource(plan.spec().resource());
+    if (const ExitCode read = run.Refresh(); read != kExitYes) return read;
+    if (IsDeployedAlready(run, plan)) return run.Finish(v1::DeployResult::OUTCOME_ALREADY_DEPLOYED, kExitYes);
+    for (const std::string& warning : plan.drain_warnings()) PrintError(session.console(), "warning: " + warning);
+  }
+  return run.Deploy(std::move(request), deploy.wait, plan.estimate());
+}
+
+}  // namespace jettyfleet

@@ -1,0 +1,199 @@
+#include "client/deploy/deployment_run.h"
+
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+#include <utility>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
+#include "client/command/commands.h"
+#include "client/command/follow_operation.h"
+#include "client/deploy/deploy_display.h"
+#include "common/json.h"
+#include "common/proto_time.h"
+#include "common/render/deploy_view.h"
+#include "common/render/operation_views.h"
+#include "common/result_codes.h"
+
+namespace jettyfleet {
+namespace {
+
+// This covers a restart of the coordinator, and does not hide a wrong address for long.
+constexpr absl::Duration kFirstContact = absl::Seconds(30);
+
+absl::Status WriteJunitFile(const std::string& path, const std::string& text) {
+  std::ofstream file(path, std::ios::binary | std::ios::trunc);
+  file << text << std::flush;
+  return file ? absl::OkStatus() : absl::UnavailableError(absl::StrCat("--junit ", path, ": ", std::strerror(errno)));
+}
+
+v1::NextStep StepAtCanaryPause(const std::string& cluster) {
+  v1::NextStep step;
+  step.set_command(absl::StrCat("jettyfleet deploy --continue ", cluster));
+  step.set_effect(absl::StrCat("updates the other nodes; 'jettyfleet rollback ", cluster, "' goes back instead"));
+  return step;
+}
+
+}  // namespace
+
+DeploymentRun::DeploymentRun(Session& session, std::string junit)
+    : session_(session), junit_(std::move(junit)), began_at_(absl::Now()) {}
+
+InterruptWatch& DeploymentRun::interrupts() { return interrupts_.has_value() ? *interrupts_ : interrupts_.emplace(); }
+
+grpc::Status DeploymentRun::Retry(absl::Duration longest, const std::function<grpc::Status()>& call) {
+  const absl::Time end = absl::Now() + session_.settings().timeout.value_or(longest);
+  for (bool is_first = true;; is_first = false) {
+    const grpc::Status status = call();
+    if (status.error_code() != grpc::UNAVAILABLE || absl::Now() >= end) return status;
+    if (is_first) PrintError(session_.console(), "the coordinator cannot be reached; retrying");
+    std::optional<InterruptWatch> own;
+    if (session_.PauseBeforeRetry(interrupts_.has_value() ? *interrupts_ : own.emplace(), kLookAgain)) return status;
+  }
+}
+
+grpc::Status DeploymentRun::ReadStatus(const std::string& cluster, absl::Duration longest) {
+  v1::GetStatusRequest request;
+  request.set_cluster(cluster);
+  request.set_worst(2);
+  v1::GetStatusResponse response;
+  const grpc::Status status = Retry(longest, [&] { return session_.Call(&FleetStub::GetStatus, request, &response); });
+  if (!status.ok()) return status;
+  if (response.clusters().empty())
+    return {grpc::NOT_FOUND, "there is no cluster yet, or you may not see it; see 'jettyfleet setup --help'"};
+  if (response.clusters_size() > 1)
+    return {grpc::INVALID_ARGUMENT, "there is more than one cluster; name one ('jettyfleet clusters' lists them)"};
+  cluster_ = response.clusters(0);
+  return grpc::Status::OK;
+}
+
+ExitCode DeploymentRun::Begin(const std::string& cluster) {
+  // The result of an earlier job must not be taken for this one's.
+  if (const absl::Status emptied = junit_.empty() ? absl::OkStatus() : WriteJunitFile(junit_, ""); !emptied.ok())
+    return FailUsage(session_.console(), emptied.message());
+  if (const grpc::Status read = ReadStatus(cluster, kFirstContact); !read.ok()) return session_.Fail(read);
+  requested_at_ = CoordinatorTimeOf(began_at_, cluster_);
+  if (cluster_.description().resources().empty()) {
+    return FailUsage(session_.console(),
+                     absl::StrCat("cluster ", cluster_.cluster(),
+                                  " has no description yet; store one with 'jettyfleet apply -f cluster.yaml'"));
+  }
+  if (cluster_.description().resources_size() == 1) resource_ = cluster_.description().resources(0).name();
+  return kExitYes;
+}
+
+ExitCode DeploymentRun::Refresh() {
+  const grpc::Status read = ReadStatus(std::string(cluster_.cluster()), kMayBeAway);
+  return read.ok() ? kExitYes : session_.Fail(read);
+}
+
+const v1::ReleaseStatus* DeploymentRun::release() const {
+  const auto found =
+      absl::c_find_if(cluster_.releases(), [this](const auto& one) { return one.resource() == resource_; });
+  return found == cluster_.releases().end() ? nullptr : &*found;
+}
+
+ExitCode DeploymentRun::Deploy(v1::StartRolloutRequest request, absl::Duration wait,
+                               const v1::DurationEstimate& estimate) {
+  *request.mutable_spec()->mutable_requested_at() = requested_at_;
+  v1::StartRolloutResponse response;
+  const grpc::Status status = StartRolloutInTurn(session_, interrupts(), std::move(request), wait, &response);
+  return status.ok() ? Follow(response.operation_id(), estimate) : Refuse(status);
+}
+
+std::optional<ExitCode> DeploymentRun::Show(const std::string& id, const v1::DurationEstimate& estimate,
+                                            v1::OperationReport* last) {
+  DeployDisplay display(session_, estimate);
+  const OperationToFollow operation{.cluster = cluster_.cluster(), .id = id, .is_known = true};
+  if (const auto left = FollowOperation(session_, interrupts(), operation, &display, last)) return left;
+  resource_ = last->spec().resource();
+  if (!session_.json())
+    session_.console().out << RenderDeploySummary(*last, absl::Now(), session_.console().colour) << std::flush;
+  return std::nullopt;
+}
+
+ExitCode DeploymentRun::Await(const std::string& id, absl::Duration longest,
+                              const std::function<bool(const v1::OperationReport&)>& is_reached,
+                              v1::OperationReport* report) {
+  const auto request = RequestOf<v1::GetOperationRequest>({.cluster = cluster_.cluster(), .id = id});
+  const absl::Time end = absl::Now() + longest;
+  for (;;) {
+    const grpc::Status status =
+        Retry(kMayBeAway, [&] { return session_.Call(&FleetStub::GetOperation, request, report); });
+    if (!status.ok()) return session_.Fail(status);
+    if (is_reached(*report) || absl::Now() >= end) return kExitYes;
+    if (interrupts().Sleep(absl::Milliseconds(200))) return Detach(session_, *report, id);
+  }
+}
+
+std::optional<ExitCode> DeploymentRun::ShowRollbackOf(const std::string& id, v1::OperationReport* rollback) {
+  // The coordinator begins a rollback or its next try together with the end of the operation before it.
+  const auto always = [](const v1::OperationReport&) { return true; };
+  for (;;) {
+    v1::OperationReport rollout;
+    if (const ExitCode read = Await(id, absl::ZeroDuration(), always, &rollout); read != kExitYes) return read;
+    if (rollout.rollback().id() == rollback->id()) return std::nullopt;
+    if (const auto left = Show(rollout.rollback().id(), {}, rollback)) return left;
+  }
+}
+
+ExitCode DeploymentRun::Follow(const std::string& id, const v1::DurationEstimate& estimate) {
+  if (const auto left = Show(id, estimate, &report_)) return *left;
+  if (!HasEnded(report_.state())) return Finish(v1::DeployResult::OUTCOME_PAUSED, kExitYes);
+  if (report_.state() == v1::OPERATION_STATE_REFUSED) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
+  const bool goes_back = report_.spec().rollout().goes_back();
+  if (report_.state() == v1::OPERATION_STATE_PASSED)
+    return Finish(goes_back ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_DEPLOYED, kExitYes);
+  v1::OperationReport rollback;
+  if (const auto left = ShowRollbackOf(id, &rollback)) return *left;
+  const bool is_undone = rollback.state() == v1::OPERATION_STATE_PASSED && !goes_back;
+  return Finish(is_undone ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_FAILED, kExitNo);
+}
+
+ExitCode DeploymentRun::FollowRollbackOf(const std::string& id) {
+  if (const auto left = ShowRollbackOf(id, &report_)) return *left;
+  if (report_.state() == v1::OPERATION_STATE_REFUSED) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
+  const bool has_passed = report_.state() == v1::OPERATION_STATE_PASSED;
+  return Finish(has_passed ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_FAILED,
+                ExitCodeOf(report_.state()));
+}
+
+ExitCode DeploymentRun::Refuse(const grpc::Status& status) {
+  const ExitCode code = session_.FailMutation(status, "jettyfleet releases");
+  // Nothing is known of the cluster if the coordinator is away, and a mistyped command needs no result.
+  if (code != kExitRefused) return code;
+  report_.set_state(v1::OPERATION_STATE_REFUSED);
+  report_.set_code(ParseRefusalCode(status.error_details()));
+  report_.set_reason(status.error_message());
+  return Finish(v1::DeployResult::OUTCOME_REFUSED, code);
+}
+
+ExitCode DeploymentRun::Finish(v1::DeployResult::Outcome outcome, ExitCode code) {
+  v1::DeployResult result;
+  result.set_outcome(outcome);
+  result.set_cluster(cluster_.cluster());
+  result.set_operation_id(report_.id());
+  result.set_code(report_.code());
+  result.set_reason(report_.reason());
+  if (ReadStatus(result.cluster(), kFirstContact).ok()) {
+    if (release() != nullptr) *result.mutable_releases() = release()->groups();
+    if (cluster_.has_next()) *result.mutable_next() = cluster_.next();
+  }
+  if (outcome == v1::DeployResult::OUTCOME_PAUSED) *result.mutable_next() = StepAtCanaryPause(result.cluster());
+  const Console& console = session_.console();
+  console.out << (session_.json() ? ToJsonLine(result) : RenderDeployResult(result, console.colour)) << std::flush;
+  if (junit_.empty()) return code;
+  if (report_.id().empty()) {
+    if (code == kExitYes) report_.set_state(v1::OPERATION_STATE_PASSED);
+    report_.mutable_spec()->set_cluster(result.cluster());
+    report_.mutable_spec()->set_scenario(v1::SCENARIO_ROLLOUT);
+    *report_.mutable_began_at() = ToProto(began_at_);
+  }
+  const absl::Status written = WriteJunitFile(junit_, RenderDrillJunit(report_, absl::Now()));
+  if (!written.ok()) PrintError(console, written.message());
+  return code;
+}
+
+}  // namespace jettyfleet

@@ -1,0 +1,182 @@
+#include <optional>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "client/command/follow_operation.h"
+#include "client/deploy/deploy_commands.h"
+#include "client/deploy/deployment_run.h"
+#include "common/archive/release_version.h"
+#include "common/proto_time.h"
+#include "common/render/operation_views.h"
+#include "common/result_codes.h"
+#include "proto/archive_service.grpc.pb.h"
+
+namespace jettyfleet {
+namespace {
+
+// An aborted rollout returns its node to service first, which may take as long as the application's start.
+constexpr absl::Duration kLongestAbort = absl::Minutes(30);
+
+grpc::Status Refusal(v1::ResultCode code, const std::string& message) {
+  return {grpc::FAILED_PRECONDITION, message, v1::ResultCode_Name(code)};
+}
+
+grpc::Status CannotGoBack(const std::string& name, const std::string& version) {
+  return Refusal(v1::RESULT_CODE_CANNOT_GO_BACK,
+                 absl::StrCat(name, " ", version,
+                              " was pushed with --cannot-go-back, so an earlier release may not work with the database "
+                              "any more; deploy a corrected version, or restore the database and add --force"));
+}
+
+ExitCode ChooseResource(DeploymentRun& run, const std::string& wanted) {
+  const auto& releases = run.cluster().releases();
+  if (wanted.empty() && releases.size() > 1) {
+    const auto name = [](std::string* out, const v1::ReleaseStatus& release) { out->append(release.resource()); };
+    return FailUsage(run.session().console(),
+                     absl::StrCat("cluster ", run.cluster().cluster(), " has deployments of ",
+                                  absl::StrJoin(releases, ", ", name), "; choose one with --resource"));
+  }
+  if (!wanted.empty() || releases.size() == 1) run.SetResource(wanted.empty() ? releases[0].resource() : wanted);
+  if (run.release() != nullptr) return kExitYes;
+  return run.Refuse(Refusal(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK,
+                            absl::StrCat("there is nothing to go back to: jettyfleet has not deployed to ", wanted,
+                                         wanted.empty() ? "" : " of ", "cluster ", run.cluster().cluster())));
+}
+
+// Finds the archive that `to` names. A version alone is one of the archive `name`, and needs no digest if it is unique.
+grpc::Status FindArchive(const v1::ListArchivesResponse& store, std::string name, std::string to,
+                         v1::ArchiveEntry* found) {
+  if (const std::size_t colon = to.find(':'); colon != std::string::npos) {
+    name = to.substr(0, colon);
+    to.erase(0, colon + 1);
+  }
+  std::vector<std::string> similar;
+  for (const v1::ArchiveEntry& entry : store.entries()) {
+    if (entry.name() != name || !IsSameVersion(entry.version(), to)) continue;
+    *found = entry;
+    if (entry.version() == to) return grpc::Status::OK;
+    similar.push_back(entry.version());
+  }
+  if (similar.size() == 1) return grpc::Status::OK;
+  if (!similar.empty())
+    return {grpc::INVALID_ARGUMENT,
+            absl::StrCat("--to ", to, " is ambiguous; choose one of ", absl::StrJoin(similar, ", "))};
+  return {grpc::NOT_FOUND, absl::StrCat("the coordinator has no ", name, " ", to, "; see 'jettyfleet archive list'")};
+}
+
+// Refuses to go back behind a version with --cannot-go-back. Without a `target`, only the deployment itself is undone.
+grpc::Status CheckMayGoBack(const v1::ListArchivesResponse& store, const v1::Deployment& deployment,
+                            const std::optional<v1::ArchiveEntry>& target) {
+  for (const v1::RolloutPart& part : deployment.parts()) {
+    v1::ArchiveEntry deployed;
+    if (!FindArchive(store, part.name(), part.version(), &deployed).ok()) continue;
+    if (!target.has_value() && deployed.cannot_go_back()) return CannotGoBack(part.name(), part.version());
+    if (!target.has_value() || target->name() != part.name()) continue;
+    for (const v1::ArchiveEntry& entry : store.entries()) {
+      const bool is_between = FromProto(entry.pushed_at()) > FromProto(target->pushed_at()) &&
+                              FromProto(entry.pushed_at()) <= FromProto(deployed.pushed_at());
+      if (entry.name() == part.name() && entry.cannot_go_back() && is_between)
+        return CannotGoBack(entry.name(), entry.version());
+    }
+  }
+  return grpc::Status::OK;
+}
+
+ExitCode AbortDeployment(DeploymentRun& run, const std::string& id, const std::string& why) {
+  Session& session = run.session();
+  if (!session.json()) session.console().out << "stopping " << Harmless(id) << " first" << std::endl;
+  const auto request = RequestOf<v1::AbortOperationRequest>({.cluster = run.cluster().cluster(), .id = id, .why = why});
+  v1::AbortOperationResponse response;
+  const grpc::Status status =
+      run.Retry(kMayBeAway, [&] { return session.Call(&FleetStub::AbortOperation, request, &response); });
+  // The rollout may have ended by itself meanwhile.
+  if (!status.ok() && status.error_code() != grpc::NOT_FOUND) return run.Refuse(status);
+  v1::OperationReport report;
+  return run.Await(
+      id, kLongestAbort, [](const v1::OperationReport& one) { return HasEnded(one.state()); }, &report);
+}
+
+ExitCode Undo(DeploymentRun& run, const Arguments& arguments, const std::string& id, bool was_aborted) {
+  auto request = RequestOf<v1::RollbackRolloutRequest>({.id = id, .why = arguments.why});
+  request.set_force(arguments.force);
+  v1::RollbackRolloutResponse response;
+  const grpc::Status status =
+      run.Retry(kMayBeAway, [&] { return run.session().Call(&FleetStub::RollbackRollout, request, &response); });
+  if (status.ok()) return run.FollowRollbackOf(id);
+  if (!was_aborted) return run.Refuse(status);
+  // The rollout may have failed just before the abort, and then its own rollback has begun.
+  v1::OperationReport report;
+  const ExitCode read = run.Await(
+      id, absl::ZeroDuration(), [](const v1::OperationReport&) { return true; }, &report);
+  if (read != kExitYes) return read;
+  if (report.has_rollback()) return run.FollowRollbackOf(id);
+  const bool is_unchanged = absl::c_none_of(report.nodes(), [](const auto& node) { return node.has_leave(); });
+  return is_unchanged && !report.spec().rollout().has_continues()
+             ? run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes)
+             : run.Refuse(status);
+}
+
+ExitCode DeployEarlier(DeploymentRun& run, const Arguments& arguments, const v1::ArchiveEntry& target,
+                       absl::Duration wait) {
+  auto request = RequestOf<v1::StartRolloutRequest>(arguments);
+  v1::DrillSpec* const spec = request.mutable_spec();
+  spec->set_cluster(run.cluster().cluster());
+  spec->set_resource(run.release()->resource());
+  spec->set_scenario(v1::SCENARIO_ROLLOUT);
+  spec->set_why(arguments.why.empty() ? absl::StrCat("rollback to ", target.version()) : arguments.why);
+  // The release that runs now may be the cause of an alert, and may fail the trial of the smoke test.
+  spec->set_despite_alerts(true);
+  v1::RolloutSpec* const rollout = spec->mutable_rollout();
+  rollout->set_smoke_test(v1::SMOKE_TEST_MODE_NO_TRIAL);
+  rollout->set_name(target.name());
+  rollout->set_version(target.version());
+  rollout->set_without_canaries(true);
+  rollout->set_goes_back(true);
+  for (const v1::RolloutPart& part : run.release()->deployment().parts()) {
+    if (part.name() == target.name()) rollout->set_target(part.target());
+  }
+  return run.Deploy(std::move(request), wait, {});
+}
+
+}  // namespace
+
+ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployArguments& deploy) {
+  DeploymentRun run(session, deploy.junit);
+  if (const ExitCode begun = run.Begin(arguments.cluster); begun != kExitYes) return begun;
+  if (const ExitCode chosen = ChooseResource(run, arguments.resource); chosen != kExitYes) return chosen;
+  const v1::ReleaseStatus release = *run.release();
+  const v1::Deployment& deployment = release.deployment();
+  const std::string& id = deployment.operation_id();
+  const bool is_rolling_back = release.state() == v1::ReleaseStatus::STATE_ROLLING_BACK;
+  const bool has_gone_back = release.state() == v1::ReleaseStatus::STATE_ROLLED_BACK || deployment.goes_back();
+  const auto& before = deployment.versions().before();
+  // The nodes have kept the previous release, even if the coordinator never had it.
+  const bool undoes =
+      deploy.to.empty() || (!has_gone_back && before.size() == 1 && IsSameVersion(before[0], deploy.to));
+  if (undoes && is_rolling_back) return run.FollowRollbackOf(id);
+  const bool is_running = run.cluster().running_operation() == id;
+  if (undoes && deployment.goes_back() && is_running) return run.Follow(id);
+  // A repeated command must not go back a second time.
+  if (undoes && has_gone_back) {
+    return run.Refuse(Refusal(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK,
+                              "the latest deployment has already been rolled back; to go back further, name the "
+                              "version with --to, or undo an earlier deployment with 'jettyfleet rollout rollback ID'. "
+                              "'jettyfleet rollout history' lists both"));
+  }
+
+  v1::ListArchivesResponse store;
+  grpc::Status status = session.Call(&v1::ArchiveService::Stub::ListArchives, {}, &store);
+  std::optional<v1::ArchiveEntry> target;
+  if (status.ok() && !undoes) status = FindArchive(store, deployment.parts(0).name(), deploy.to, &target.emplace());
+  if (status.ok() && !arguments.force) status = CheckMayGoBack(store, deployment, target);
+  if (!status.ok()) return run.Refuse(status);
+  if (is_running) {
+    const ExitCode aborted = AbortDeployment(run, id, arguments.why.empty() ? "rollback" : arguments.why);
+    if (aborted != kExitYes) return aborted;
+  }
+  return undoes ? Undo(run, arguments, id, is_running) : DeployEarlier(run, arguments, *target, deploy.wait);
+}
+
+}  // namespace jettyfleet

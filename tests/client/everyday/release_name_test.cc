@@ -1,0 +1,55 @@
+#include "client/deploy/release_name.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <string>
+
+#include "common/archive/archive_name.h"
+#include "common/archive/release_version.h"
+
+namespace jettyfleet {
+namespace {
+
+TEST(ReleaseNameTest, FilesAreSplitAsBuildToolsNameThem) {
+  const struct {
+    const char* path;
+    const char* name;
+    const char* version;
+  } cases[] = {
+      {"target/app-1.4.2.war", "app", "1.4.2"},
+      {"shop-api-1.5-SNAPSHOT.jar", "shop-api", "1.5-SNAPSHOT"},
+      {"/tmp/solr-9.10.1.tar.gz", "solr", "9.10.1"},
+      {"shop-2fa-v2.WAR", "shop-2fa", "v2"},
+      {"log4j_2.0.zip", "log4j", "2.0"},
+      {"app.war", "app", "7.0-beta"},
+      {"app (1).war", "app--1", "7.0-beta"},
+      {"build-1/jetty-base/", "jetty-base", "7.0-beta"},
+  };
+  for (const auto& one : cases) {
+    const ReleaseName release = NameOfFile(one.path, "7.0 beta");
+    EXPECT_EQ(release.name, one.name) << one.path;
+    EXPECT_EQ(release.version, one.version) << one.path;
+  }
+}
+
+TEST(ReleaseNameTest, WhateverIsDerivedCanBeStored) {
+  std::mt19937 random(95);
+  const std::string letters = "av01.-_+ /${\xc3";
+  for (int round = 0; round < 2000; ++round) {
+    std::string text(random() % 100, ' ');
+    for (char& c : text) c = letters[random() % letters.size()];
+    const ReleaseName release = NameOfFile(text, text);
+    EXPECT_TRUE(release.name.empty() || CheckArchiveName("name", release.name).ok()) << text;
+    EXPECT_TRUE(CheckArchiveName("version", WithDigest(release.version, "0123abcd")).ok()) << text;
+  }
+}
+
+TEST(ReleaseNameTest, SnapshotsShareTheirVersion) {
+  EXPECT_TRUE(IsSharedByBuilds("1.5-SNAPSHOT"));
+  EXPECT_TRUE(IsSharedByBuilds(""));
+  EXPECT_FALSE(IsSharedByBuilds("1.5"));
+}
+
+}  // namespace
+}  // namespace jettyfleet

@@ -1,0 +1,66 @@
+#!/usr/bin/env python3
+"""Tests what `deploy` does before it needs an agent: names, JUnit, and a pipeline's one secret."""
+import json
+import unittest
+import xml.etree.ElementTree
+import zipfile
+
+from fleet import CLUSTER, FleetTest
+
+REFUSED = 4
+NO_WAIT = ("--wait", "0", "--gate-deadline", "1s", "--target", "/srv/webapps/app.war")
+
+
+class DeployTest(FleetTest):
+    def setUp(self):
+        super().setUp()
+        self.start_coordinator()
+
+    def war(self, name, content, manifest=""):
+        with zipfile.ZipFile(self.folder / name, "w") as war:
+            war.writestr(zipfile.ZipInfo("META-INF/MANIFEST.MF"), manifest)
+            war.writestr(zipfile.ZipInfo("WEB-INF/web.xml"), content)
+        return name
+
+    def stored(self):
+        entries = json.loads(self.succeeds("archive", "list", "-o", "json"))["entries"]
+        return [f"{entry['name']} {entry['version']}".replace(entry["sha256"][:8], "DIGEST") for entry in entries]
+
+    def test_each_build_gets_a_version_of_its_own(self):
+        for file in (("a-1.0.war", "1"), ("a-1.0.war", "1"), ("a-1.0.war", "2"), ("b-2-SNAPSHOT.war", "3"),
+                     ("b-2-SNAPSHOT.war", "4"), ("c.war", "5"), ("d.war", "6", "Implementation-Version: 3.1\n")):
+            self.client("deploy", self.war(*file), "--dry-run")
+        self.assertEqual(self.stored(), ["a 1.0", "a 1.0+DIGEST", "b 2-SNAPSHOT+DIGEST", "b 2-SNAPSHOT+DIGEST",
+                                         "c build+DIGEST", "d 3.1"])
+
+    def test_a_refusal_has_a_last_line_and_a_junit_failure(self):
+        refused = self.client("deploy", self.war("app.war", "1"), *NO_WAIT, "--junit", "out.xml")
+        self.assertEqual(refused.returncode, REFUSED, refused)
+        self.assertEqual(refused.stdout.splitlines()[-1], f"refused: the release on {CLUSTER} is unchanged")
+        self.assertEqual(xml.etree.ElementTree.parse(self.folder / "out.xml").find("testsuite").get("failures"), "1")
+
+    def test_a_junit_file_that_cannot_be_written_stops_it_before_the_upload(self):
+        self.assertEqual(self.client("deploy", self.war("app.war", "1"), "--junit", "no/out.xml").returncode, 2)
+        self.assertEqual(self.stored(), [])
+
+    def test_one_secret_is_enough_in_any_form(self):
+        self.succeeds("pki", "issue", "--dir", "authority", "--role", "operator", "--name", "ci", "--bundle", "secret")
+        bundle = (self.folder / "secret").read_text()
+        self.assertEqual((bundle.count("\n"), (self.folder / "secret").stat().st_mode & 0o777), (1, 0o600))
+        wrapped = "\r\n".join(bundle[at:at + 76] for at in range(0, len(bundle), 76))
+        for value in ("secret", bundle, f'"{bundle.strip()}"', wrapped):
+            shown = self.client_with({"JETTYFLEET_CREDENTIALS": value}, "releases")
+            self.assertEqual(shown.returncode, 0, shown)
+            self.assertIn(CLUSTER, shown.stdout)
+        cut = self.client_with({"JETTYFLEET_CREDENTIALS": bundle[:len(bundle) // 2]}, "releases")
+        self.assertEqual(cut.returncode, 2, cut)
+        self.assertNotIn(bundle[:20], cut.stderr)
+
+    def test_cluster_is_an_option_wherever_it_is_an_argument(self):
+        for command in ("releases", "rollout list", "drill list", "describe --stored", "schedule list"):
+            words = command.split()
+            self.assertEqual(self.succeeds(*words, "--cluster", CLUSTER), self.succeeds(*words, CLUSTER))
+
+
+if __name__ == "__main__":
+    unittest.main()
