@@ -12,7 +12,7 @@ CHOICES = {
     "debian": ("bookworm", "trixie"),
     "sessions": ("memory", "jdbc", "file", "redis"),
     "session_cache": ("default", "null"),
-    "shape": ("plain", "site", "several", "empty", "spare"),
+    "shape": ("plain", "site", "several", "empty", "spare", "uninstalled"),
     "family": ("debian", "enterprise"),
     "jetty": ("9", "12"),
 }

@@ -74,6 +74,13 @@ def counter(version, slow_ms=0):
                  "slow.jsp": _SLOW_JSP, "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
 
 
+def with_manifest(version: str) -> bytes:
+    """Returns the counter with its version in the manifest, as Maven builds it."""
+    return _war({"index.jsp": _COUNTER_JSP.format(before="", version=version), "health.jsp": _HEALTH_JSP,
+                 "META-INF/MANIFEST.MF": f"Manifest-Version: 1.0\r\nImplementation-Version: {version}\r\n",
+                 "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
+
+
 def fails_in_long_sessions(version):
     """The counter, which answers 500 in sessions that are older than 4 s. No health check or smoke test has one."""
     before = "if (System.currentTimeMillis() - session.getCreationTime() > 4000) { response.sendError(500); return; }\n"

@@ -29,8 +29,8 @@ class SuiteLab:
     def renew(self) -> None:
         for attempt in range(1, ATTEMPTS + 1):
             code, output = self._processes.run([str(LAB), "--name", self.name, "up", *self._shape], START_S)
-            # On empty hosts, installing the product is part of the test.
-            if code == 0 and "empty" not in self._shape:
+            # In these two shapes, installing the product is part of the test.
+            if code == 0 and not {"empty", "uninstalled"} & set(self._shape):
                 code, output = self._processes.run([str(LAB), "--name", self.name, "install", *self._install], START_S)
             if code == 0:
                 self.bare = True
