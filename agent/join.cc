@@ -14,6 +14,7 @@
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
 #include "agent/addresses.h"
+#include "agent/haproxy/blocking_socket.h"
 #include "agent/haproxy/configuration.h"
 #include "common/file.h"
 #include "common/pki/certificate.h"
@@ -31,6 +32,13 @@ constexpr absl::string_view kConnected = "connected to coordinator ";
 bool IsSocket(const std::string& path) {
   struct stat about;
   return stat(path.c_str(), &about) == 0 && S_ISSOCK(about.st_mode);
+}
+
+// A socket's file outlasts the configuration that created it.
+bool IsListening(const std::string& socket) {
+  std::string error;
+  AskHaproxyAndWait(socket, "show cli level", &error);
+  return error.empty();
 }
 
 std::string Quoted(absl::string_view value) { return absl::StrCat("\"", value, "\""); }
@@ -87,10 +95,10 @@ absl::Status Join::Run(const std::string& path) {
   if (!text.ok()) return text.status();
   absl::StatusOr<HostFile> file = ParseHostFile(*text);
   if (!file.ok()) return absl::InvalidArgumentError(absl::StrCat(path, ": ", file.status().message()));
-  if (!file->haproxy_socket.empty() && !IsSocket(file->haproxy_socket)) {
+  if (!file->haproxy_socket.empty() && !IsListening(file->haproxy_socket)) {
     const std::string own =
         ReadHaproxyConfiguration({options_.haproxy_configuration}).value_or(HaproxyConfiguration()).admin_socket;
-    if (IsSocket(own) && CheckSocketPath(own).ok()) file->haproxy_socket = own;
+    if (IsListening(own) && CheckSocketPath(own).ok()) file->haproxy_socket = own;
   }
   const absl::StatusOr<Identity> identity = Check(*file);
   if (!identity.ok())

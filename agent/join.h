@@ -27,7 +27,7 @@ class Join {
     std::string node;
     std::string cluster;
     absl::Duration patience = absl::Seconds(30);  // for the coordinator
-    // The admin socket in this file is used if the one in the host file does not exist.
+    // The admin socket in this file is used if nothing listens on the one in the host file.
     std::string haproxy_configuration = "/etc/haproxy/haproxy.cfg";
   };
 

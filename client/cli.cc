@@ -83,8 +83,12 @@ class CommandLine {
 
   // kExitYes: `Run` may be called. Otherwise everything has been said; -1 means that help was asked for.
   int Parse(std::vector<std::string> arguments) {
-    if (!arguments.empty() && arguments.front() == "help") {
-      arguments.erase(arguments.begin());
+    // `help` is a command only where one stands, that is, behind nothing but options with their values.
+    auto first = arguments.begin();
+    while (arguments.end() - first > 2 && absl::StartsWith(*first, "-"))
+      first += *first == "--insecure" || absl::StrContains(*first, '=') ? 1 : 2;
+    if (first != arguments.end() && *first == "help") {
+      arguments.erase(first);
       arguments.emplace_back("--help");
     }
     std::reverse(arguments.begin(), arguments.end());  // CLI11 takes them from the end

@@ -88,7 +88,7 @@ constexpr const char* kExamples[] = {
     "pki show cert.pem",
     "pki deny --name alice",
     "pki allow --name alice",
-    "pki hosts --coordinator ops-01:7411 --cluster blue --nodes node-04 --out hosts",
+    "pki hosts --cluster blue --nodes node-04 --out hosts",
     "pki list",
     "pki renew --out renewed",
     "version -o json",

@@ -72,9 +72,11 @@ constexpr std::pair<absl::string_view, absl::string_view> kUnitProperties[] = {{
                                                                                {"MainPID", "u"},
                                                                                {"NRestarts", "u"},
                                                                                {"Result", "s"},
+                                                                               {"SourcePath", "s"},
                                                                                {"SubState", "s"},
                                                                                {"TimeoutStopUSec", "t"},
-                                                                               {"UnitFileState", "s"}};
+                                                                               {"UnitFileState", "s"},
+                                                                               {"WantedBy", "as"}};
 
 // `otherwise`: the message does not have it.
 uint64_t NumberOf(const BusProperties& read, const char* name, uint64_t otherwise = 0) {
@@ -104,7 +106,7 @@ int ReadUnitProperties(sd_bus_message* message, v1::UnitFact* fact) {
   if (has("ActiveState")) fact->set_active_state(read.One("ActiveState"));
   if (has("SubState")) fact->set_sub_state(read.One("SubState"));
   if (has("Result")) fact->set_result(read.One("Result"));
-  if (has("UnitFileState")) fact->set_unit_file_state(read.One("UnitFileState"));
+  if (has("UnitFileState")) fact->set_unit_file_state(UnitFileStateOf(read));
   if (has("FragmentPath")) fact->set_fragment_path(read.One("FragmentPath"));
   if (has("ControlGroup")) fact->set_control_group(read.One("ControlGroup"));
   if (has("InvocationID")) fact->set_invocation_id(read.One("InvocationID"));

@@ -66,17 +66,9 @@ ExitCode Push(DeploymentRun& run, const Arguments& arguments, ReleaseName* relea
   return kExitYes;
 }
 
-// Returns true if nothing else is under way, and all nodes serve with the files that the latest deployment gave them.
+// Somebody may have replaced a node's file by hand, which a deployment repairs.
 bool IsDeployedAlready(const DeploymentRun& run, const v1::PlanRolloutResponse& plan) {
-  const v1::ReleaseStatus* const release = run.release();
-  if (release == nullptr || release->groups_size() != 1 || !run.cluster().running_operation().empty()) return false;
-  if (!run.cluster().release_problems().empty() || run.cluster().has_next()) return false;
-  const v1::NodesWithRelease& all = release->groups(0);
-  const v1::RolloutSpec& wanted = plan.spec().rollout();
-  // Nodes with several archives have them all in the name of their release.
-  const std::string name = absl::StrCat(" and ", wanted.name(), " ", wanted.version(), " and ");
-  return absl::StrContains(absl::StrCat(" and ", all.release(), " and "), name) &&
-         all.serving_size() == all.nodes_size() &&
+  return run.ServesEverywhere(plan.spec().rollout().name(), plan.spec().rollout().version()) &&
          absl::c_none_of(plan.visits(), [](const v1::PlannedVisit& visit) { return visit.replaced(); });
 }
 
@@ -96,7 +88,10 @@ ExitCode Continue(DeploymentRun& run, const Arguments& arguments) {
   }
   run.SetResource(open->resource());
   std::string id = open->deployment().operation_id();
-  if (open->state() == v1::ReleaseStatus::STATE_ROLLING_OUT) return run.Follow(id);
+  if (open->state() == v1::ReleaseStatus::STATE_ROLLING_OUT) {
+    PrintError(run.session().console(), absl::StrCat(id, " is not paused; following it"));
+    return run.Follow(id);
+  }
   const auto request = RequestOf<v1::ResumeOperationRequest>({.id = id, .why = arguments.why});
   v1::ResumeOperationResponse response;
   const grpc::Status resumed =

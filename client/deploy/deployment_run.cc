@@ -4,9 +4,11 @@
 #include <cstring>
 #include <fstream>
 #include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/command/follow_operation.h"
@@ -14,6 +16,7 @@
 #include "common/json.h"
 #include "common/proto_time.h"
 #include "common/render/deploy_view.h"
+#include "common/render/junit.h"
 #include "common/render/operation_views.h"
 #include "common/result_codes.h"
 
@@ -22,6 +25,18 @@ namespace {
 
 // This covers a restart of the coordinator, and does not hide a wrong address for long.
 constexpr absl::Duration kFirstContact = absl::Seconds(30);
+
+// `jettyfleet rollback` asks for the rollback within this time after it has aborted a deployment.
+constexpr absl::Duration kRollbackAfterAbort = absl::Seconds(3);
+
+std::string JunitWithoutResult(absl::Time now) {
+  const JunitCase unknown{.classname = "jettyfleet",
+                          .name = "result",
+                          .result = JunitCase::Result::kError,
+                          .type = "unknown",
+                          .message = "the command ended before it had a result; see its output"};
+  return RenderJunit({.name = "jettyfleet rollout", .at = now, .cases = {unknown}});
+}
 
 absl::Status WriteJunitFile(const std::string& path, const std::string& text) {
   std::ofstream file(path, std::ios::binary | std::ios::trunc);
@@ -71,8 +86,8 @@ grpc::Status DeploymentRun::ReadStatus(const std::string& cluster, absl::Duratio
 
 ExitCode DeploymentRun::Begin(const std::string& cluster) {
   // The result of an earlier job must not be taken for this one's.
-  if (const absl::Status emptied = junit_.empty() ? absl::OkStatus() : WriteJunitFile(junit_, ""); !emptied.ok())
-    return FailUsage(session_.console(), emptied.message());
+  const absl::Status reset = junit_.empty() ? absl::OkStatus() : WriteJunitFile(junit_, JunitWithoutResult(began_at_));
+  if (!reset.ok()) return FailUsage(session_.console(), reset.message());
   if (const grpc::Status read = ReadStatus(cluster, kFirstContact); !read.ok()) return session_.Fail(read);
   requested_at_ = CoordinatorTimeOf(began_at_, cluster_);
   if (cluster_.description().resources().empty()) {
@@ -95,11 +110,22 @@ const v1::ReleaseStatus* DeploymentRun::release() const {
   return found == cluster_.releases().end() ? nullptr : &*found;
 }
 
+bool DeploymentRun::ServesEverywhere(const std::string& name, const std::string& version) const {
+  if (release() == nullptr || release()->groups_size() != 1 || !cluster_.running_operation().empty()) return false;
+  if (!cluster_.release_problems().empty() || cluster_.has_next()) return false;
+  const v1::NodesWithRelease& all = release()->groups(0);
+  // Nodes with several archives have them all in the name of their release.
+  const std::vector<std::string> archives = absl::StrSplit(all.release(), " and ");
+  return absl::c_linear_search(archives, absl::StrCat(name, " ", version)) && all.serving_size() == all.nodes_size();
+}
+
 ExitCode DeploymentRun::Deploy(v1::StartRolloutRequest request, absl::Duration wait,
                                const v1::DurationEstimate& estimate) {
   *request.mutable_spec()->mutable_requested_at() = requested_at_;
   v1::StartRolloutResponse response;
   const grpc::Status status = StartRolloutInTurn(session_, interrupts(), std::move(request), wait, &response);
+  if (status.error_code() == grpc::FAILED_PRECONDITION && interrupts().interrupted())
+    return FailWith(session_.console(), "interrupted while waiting; the deployment will not start", kExitNo);
   return status.ok() ? Follow(response.operation_id(), estimate) : Refuse(status);
 }
 
@@ -147,6 +173,11 @@ ExitCode DeploymentRun::Follow(const std::string& id, const v1::DurationEstimate
   if (report_.state() == v1::OPERATION_STATE_PASSED)
     return Finish(goes_back ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_DEPLOYED, kExitYes);
   v1::OperationReport rollback;
+  if (report_.state() == v1::OPERATION_STATE_ABORTED) {
+    const auto is_undone = [](const v1::OperationReport& rollout) { return rollout.has_rollback(); };
+    v1::OperationReport rollout;
+    if (const ExitCode read = Await(id, kRollbackAfterAbort, is_undone, &rollout); read != kExitYes) return read;
+  }
   if (const auto left = ShowRollbackOf(id, &rollback)) return *left;
   const bool is_undone = rollback.state() == v1::OPERATION_STATE_PASSED && !goes_back;
   return Finish(is_undone ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_FAILED, kExitNo);
@@ -179,7 +210,8 @@ ExitCode DeploymentRun::Finish(v1::DeployResult::Outcome outcome, ExitCode code)
   result.set_reason(report_.reason());
   if (ReadStatus(result.cluster(), kFirstContact).ok()) {
     if (release() != nullptr) *result.mutable_releases() = release()->groups();
-    if (cluster_.has_next()) *result.mutable_next() = cluster_.next();
+    // The next step of somebody else's operation is not this command's to advise.
+    if (cluster_.has_next() && cluster_.running_operation().empty()) *result.mutable_next() = cluster_.next();
   }
   if (outcome == v1::DeployResult::OUTCOME_PAUSED) *result.mutable_next() = StepAtCanaryPause(result.cluster());
   const Console& console = session_.console();
@@ -189,6 +221,7 @@ ExitCode DeploymentRun::Finish(v1::DeployResult::Outcome outcome, ExitCode code)
     if (code == kExitYes) report_.set_state(v1::OPERATION_STATE_PASSED);
     report_.mutable_spec()->set_cluster(result.cluster());
     report_.mutable_spec()->set_scenario(v1::SCENARIO_ROLLOUT);
+    report_.mutable_spec()->mutable_rollout();
     *report_.mutable_began_at() = ToProto(began_at_);
   }
   const absl::Status written = WriteJunitFile(junit_, RenderDrillJunit(report_, absl::Now()));

@@ -33,6 +33,9 @@ class DeploymentRun {
   // Returns null if jettyfleet has never deployed to the resource.
   const v1::ReleaseStatus* release() const;
 
+  // Returns true if all nodes serve with this release, and nothing is under way or left to do.
+  bool ServesEverywhere(const std::string& name, const std::string& version) const;
+
   // Starts the rollout in its turn, and follows it as Follow does.
   ExitCode Deploy(v1::StartRolloutRequest request, absl::Duration wait, const v1::DurationEstimate& estimate);
 

@@ -2,8 +2,10 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "client/command/follow_operation.h"
 #include "client/deploy/deploy_commands.h"
 #include "client/deploy/deployment_run.h"
@@ -66,6 +68,24 @@ grpc::Status FindArchive(const v1::ListArchivesResponse& store, std::string name
   return {grpc::NOT_FOUND, absl::StrCat("the coordinator has no ", name, " ", to, "; see 'jettyfleet archive list'")};
 }
 
+// Returns the latest passed deployment that replaced the release `to`, which is a version or the beginning of a digest.
+std::string FindDeploymentAfter(const v1::ListOperationsResponse& rollouts, const std::string& resource,
+                                absl::string_view to) {
+  constexpr std::size_t kFewestDigits = 8;
+  absl::ConsumePrefix(&to, "sha256 ");
+  const auto had_it = [to](const v1::NodeReport& node) {
+    return to.size() >= kFewestDigits && absl::StartsWith(node.release().before_sha256(), to);
+  };
+  for (auto one = rollouts.operations().rbegin(); one != rollouts.operations().rend(); ++one) {
+    const v1::DrillSpec& spec = one->spec();
+    if (one->state() != v1::OPERATION_STATE_PASSED || spec.resource() != resource) continue;
+    if (!spec.rollout().rolls_back().empty() || spec.rollout().catches_up() || one->nodes().empty()) continue;
+    const bool has_version = spec.versions().before_size() == 1 && IsSameVersion(spec.versions().before(0), to);
+    if (has_version || absl::c_all_of(one->nodes(), had_it)) return one->id();
+  }
+  return "";
+}
+
 // Refuses to go back behind a version with --cannot-go-back. Without a `target`, only the deployment itself is undone.
 grpc::Status CheckMayGoBack(const v1::ListArchivesResponse& store, const v1::Deployment& deployment,
                             const std::optional<v1::ArchiveEntry>& target) {
@@ -113,9 +133,11 @@ ExitCode Undo(DeploymentRun& run, const Arguments& arguments, const std::string&
   if (read != kExitYes) return read;
   if (report.has_rollback()) return run.FollowRollbackOf(id);
   const bool is_unchanged = absl::c_none_of(report.nodes(), [](const auto& node) { return node.has_leave(); });
-  return is_unchanged && !report.spec().rollout().has_continues()
-             ? run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes)
-             : run.Refuse(status);
+  if (is_unchanged && !report.spec().rollout().has_continues())
+    return run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes);
+  // The abort has changed something, so this is no mere refusal.
+  run.session().FailMutation(status, "jettyfleet releases");
+  return run.Finish(v1::DeployResult::OUTCOME_FAILED, kExitNo);
 }
 
 ExitCode DeployEarlier(DeploymentRun& run, const Arguments& arguments, const v1::ArchiveEntry& target,
@@ -161,22 +183,34 @@ ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployA
   // A repeated command must not go back a second time.
   if (undoes && has_gone_back) {
     return run.Refuse(Refusal(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK,
-                              "the latest deployment has already been rolled back; to go back further, name the "
-                              "version with --to, or undo an earlier deployment with 'jettyfleet rollout rollback ID'. "
-                              "'jettyfleet rollout history' lists both"));
+                              "the latest deployment has already been rolled back; to go back further, name a "
+                              "version or checksum from 'jettyfleet rollout history' with --to"));
   }
 
   v1::ListArchivesResponse store;
   grpc::Status status = session.Call(&v1::ArchiveService::Stub::ListArchives, {}, &store);
   std::optional<v1::ArchiveEntry> target;
+  std::string undone = id;
   if (status.ok() && !undoes) status = FindArchive(store, deployment.parts(0).name(), deploy.to, &target.emplace());
+  // The nodes may have kept a release that the coordinator never had.
+  if (status.error_code() == grpc::NOT_FOUND) {
+    v1::ListOperationsResponse rollouts;
+    const ExitCode read = ReadOperations(session, run.cluster().cluster(), "rollout", &rollouts);
+    if (read != kExitYes) return read;
+    undone = FindDeploymentAfter(rollouts, release.resource(), deploy.to);
+    target.reset();
+    if (!undone.empty()) status = grpc::Status::OK;
+  }
   if (status.ok() && !arguments.force) status = CheckMayGoBack(store, deployment, target);
   if (!status.ok()) return run.Refuse(status);
+  if (target.has_value() && run.ServesEverywhere(target->name(), target->version()))
+    return run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes);
   if (is_running) {
     const ExitCode aborted = AbortDeployment(run, id, arguments.why.empty() ? "rollback" : arguments.why);
     if (aborted != kExitYes) return aborted;
   }
-  return undoes ? Undo(run, arguments, id, is_running) : DeployEarlier(run, arguments, *target, deploy.wait);
+  if (target.has_value()) return DeployEarlier(run, arguments, *target, deploy.wait);
+  return Undo(run, arguments, undone, is_running && undone == id);
 }
 
 }  // namespace jettyfleet

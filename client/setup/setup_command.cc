@@ -43,7 +43,8 @@ absl::StatusOr<SetupSite> SurveySite(const Settings& settings, const SetupArgume
   const absl::StatusOr<PackageFiles> agent = FindPackageFiles(arguments.packages, "jettyfleet-agent");
   if (!agent.ok()) return agent.status();
   std::string address = settings.coordinator;
-  if (IsLoopback(address)) address = OwnAddressFor(hosts->front().name) + address.substr(address.rfind(':'));
+  if (IsLoopback(address) && CheckHostAndPort(address).ok())
+    address = OwnAddressFor(hosts->front().name) + address.substr(address.rfind(':'));
   for (const std::string& one : CoordinatorsIn(address)) {
     if (const absl::Status checked = CheckHostAndPort(one); !checked.ok()) return checked;
   }
@@ -69,7 +70,7 @@ void PrintCommands(const SetupSite& site, const SetupArguments& arguments, std::
   print(site.own_host, CoordinatorSteps(site));
   for (const SetupHost& host : site.hosts) {
     print(host.name, AgentSteps(site, host));
-    out << DoctorStep(host).command << " || true\n";
+    print(host.name, {DoctorStep(host)});
   }
   out << "\n# If the release is a directory, setup also adds its path to archives-below in each node's agent.conf.\n"
       << "test -e " << ShellWord(arguments.out) << " || " << ShellWord(site.program) << " describe "
@@ -106,13 +107,14 @@ class SetupProgress {
     return true;
   }
 
-  // Prints the advice of `jettyfleet-agent doctor` if a requirement is missing.
-  void CheckRequirements(const SetupHost& host) const {
+  // Prints the advice of `jettyfleet-agent doctor` and returns false if a requirement is missing.
+  bool CheckRequirements(const SetupHost& host) const {
     const ShellResult result = RunInUsersShell(DoctorStep(host).command);
-    if (result.has_succeeded) return;
+    if (result.has_succeeded) return true;
     PrintLine(host.name, "a requirement is missing; 'jettyfleet-agent doctor' says:");
     const std::size_t advice = result.output.find("to do:\n");
     PrintEnd(result.output.substr(advice == std::string::npos ? 0 : result.output.find('\n', advice)));
+    return false;
   }
 
  private:
@@ -174,10 +176,16 @@ std::vector<std::string> TreesToAllow(const v1::ClusterDescription& description)
 }
 
 ExitCode WriteDescription(const Console& console, const std::string& wanted, const std::string& text) {
-  const absl::StatusOr<std::string> present = ReadSmallFile(wanted, kLargestDescription);
   // A file that somebody may have edited is never replaced.
-  const bool keeps = present.ok() ? *present != text && !present->empty() : !absl::IsNotFound(present.status());
-  const std::string path = keeps ? wanted + ".new" : wanted;
+  const auto is_free = [&text](const std::string& path) {
+    const absl::StatusOr<std::string> present = ReadSmallFile(path, kLargestDescription);
+    std::error_code ignored;
+    return present.ok() ? *present == text || present->empty() : !std::filesystem::exists(path, ignored);
+  };
+  std::string path = wanted;
+  for (int number = 1; !is_free(path); ++number)
+    path = absl::StrCat(wanted, ".new", number > 1 ? absl::StrCat(number) : "");
+  const bool keeps = path != wanted;
   if (const absl::Status written = ReplaceFile(path, text); !written.ok())
     return FailWith(console, written.message(), kExitNo);
   if (keeps) {
@@ -206,9 +214,7 @@ ExitCode RunSetup(Session& session, const SetupArguments& arguments) {
   if (!progress.Run(site->own_host, CoordinatorSteps(*site))) return stop();
   bool has_failed = false;
   for (const SetupHost& host : site->hosts) {
-    const bool has_joined = progress.Run(host.name, AgentSteps(*site, host));
-    if (has_joined) progress.CheckRequirements(host);
-    has_failed = has_failed || !has_joined;
+    if (!progress.Run(host.name, AgentSteps(*site, host)) || !progress.CheckRequirements(host)) has_failed = true;
   }
   if (has_failed) return stop();
 

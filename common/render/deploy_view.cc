@@ -31,6 +31,10 @@ Milestones MilestonesOf(const v1::OperationReport& report, const v1::NodeReport&
   return reached;
 }
 
+const char* ProblemWord(const v1::OperationReport& report) {
+  return report.code() == v1::RESULT_CODE_ABORTED_BY_OPERATOR ? "aborted" : "FAILED";
+}
+
 // Returns what the node is doing now, or "" if its turn is over.
 std::string ActivityOf(const v1::OperationReport& report, const v1::NodeReport& node) {
   if (node.has_ended_at() || node.step() == v1::NODE_STEP_DONE) return "";
@@ -48,7 +52,7 @@ Cell ProgressCell(const v1::OperationReport& report, const v1::NodeReport& node)
   Milestones words = MilestonesOf(report, node);
   const bool serves = !words.empty() && words.back() == "serving";
   if (const std::string activity = ActivityOf(report, node); !activity.empty()) words.push_back(activity);
-  if (!node.problem().empty()) words.emplace_back("FAILED");
+  if (!node.problem().empty()) words.emplace_back(ProblemWord(report));
   if (words.empty()) words.emplace_back("unchanged");
   Tone tone = node.has_began_at() ? Tone::kPlain : Tone::kFaint;
   if (serves) tone = Tone::kGood;
@@ -158,7 +162,7 @@ std::string RenderDeployChanges(const v1::OperationReport& before, const v1::Ope
     const Milestones known = MilestonesOf(before, was);
     Milestones news = MilestonesOf(report, node);
     std::erase_if(news, [&known](const std::string& milestone) { return absl::c_linear_search(known, milestone); });
-    if (!node.problem().empty() && was.problem().empty()) news.emplace_back("FAILED");
+    if (!node.problem().empty() && was.problem().empty()) news.emplace_back(ProblemWord(report));
     if (news.empty()) continue;
     absl::StrAppend(&text, ProgressPrefix(report, now), Harmless(node.node()), ": ", absl::StrJoin(news, ", "), "\n");
   }

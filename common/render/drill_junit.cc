@@ -132,7 +132,7 @@ JunitCase WholeCase(const v1::OperationReport& report) {
 
 std::string RenderDrillJunit(const v1::OperationReport& report, absl::Time now) {
   JunitSuite suite;
-  suite.name = absl::StrCat("jettyfleet drill ", report.id());
+  suite.name = absl::StrCat("jettyfleet ", OperationNoun(report.spec()), " ", report.id());
   suite.at = FromProto(report.began_at());
   suite.took = (report.has_ended_at() ? FromProto(report.ended_at()) : now) - suite.at;
   for (const v1::NodeReport& node : report.nodes()) suite.cases.push_back(NodeCase(report, node));

@@ -182,8 +182,10 @@ void RemarkOnWhatIsMissing(const std::map<std::string, InspectedBalancer>& balan
   const v1::ClusterDescription& description = result->description;
   std::string why = balancers.empty() ? "no load balancer has a connected agent"
                                       : "no HAProxy backend leads to the addresses and ports of its nodes";
+  constexpr int kMostErrorsNamed = 3;
+  int errors = 0;
   for (const auto& [host, balancer] : balancers) {
-    if (!balancer.setup.backends_error().empty())
+    if (!balancer.setup.backends_error().empty() && ++errors <= kMostErrorsNamed)
       absl::StrAppend(&why, "; ", host, ": ", balancer.setup.backends_error());
   }
   bool has_traffic = description.has_traffic();

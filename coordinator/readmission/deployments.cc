@@ -41,6 +41,16 @@ void RecordRollback(const Operation& rollback, v1::ClusterHolds* record) {
   summary->set_code(rollback.end.value_or(v1::OperationEnded()).code());
 }
 
+// A release that jettyfleet did not deploy may have no version, but the nodes have reported its digest.
+void NameReplacedByDigest(const Operation& operation, v1::VersionChange* versions) {
+  constexpr std::size_t kShownDigits = 8;
+  for (const std::string& node : operation.nodes) {
+    const std::string sha256 = ReleaseOf(operation, node, "").before_sha256();
+    const std::string name = absl::StrCat("sha256 ", sha256.substr(0, kShownDigits));
+    if (!sha256.empty() && !absl::c_linear_search(versions->before(), name)) versions->add_before(name);
+  }
+}
+
 void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::ClusterHolds* record) {
   const bool has_changed_a_node = absl::c_any_of(
       operation.nodes, [&operation](const std::string& node) { return MayHaveChanged(operation, node); });
@@ -50,6 +60,7 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
   const v1::OperationState state = operation.end->state();
   *deployment->mutable_ended_at() = ToProto(operation.ended_at);
   deployment->set_reason(operation.end->reason());
+  if (deployment->versions().before().empty()) NameReplacedByDigest(operation, deployment->mutable_versions());
   const bool is_blamed = state == v1::OPERATION_STATE_FAILED && !IsStopInconclusive(operation);
   deployment->set_has_failed(state != v1::OPERATION_STATE_PASSED && (deployment->has_failed() || is_blamed));
   deployment->set_has_failed_smoke_test(operation.stop.has_value() &&

@@ -12,6 +12,7 @@
 #include "absl/strings/str_split.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
+#include "client/deploy/deploy_commands.h"
 #include "common/proto_time.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/spec.h"
@@ -67,6 +68,8 @@ v1::DrillSpec Filled(bool rollout) {
 
 std::map<std::string, std::string> FilledIn() {
   std::map<std::string, std::string> defaults = {{"check --interval", absl::FormatDuration(CheckArguments().interval)}};
+  defaults["deploy --wait"] = absl::FormatDuration(DeployArguments().wait);
+  defaults["deploy --bake"] = Text(Filled(/*rollout=*/true).rollout().bake());
   const v1::FleetOperation fleet = NewFleetOperation("fr-1", {}, {{"blue"}}, absl::UnixEpoch());
   for (const bool rollout : {false, true}) {
     const v1::DrillSpec spec = Filled(rollout);

@@ -5,7 +5,9 @@
 #include <limits>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/escaping.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "agent/inspect/unit/unit_reader.h"
 
@@ -142,6 +144,12 @@ const std::vector<std::string>& BusProperties::All(const std::string& name) cons
   static const Items* const kNone = new Items();
   const auto found = values.find(name);
   return found == values.end() ? *kNone : found->second;
+}
+
+std::string UnitFileStateOf(const BusProperties& properties) {
+  const std::string state = properties.One("UnitFileState");
+  const bool is_script = state == "generated" && absl::StrContains(properties.One("SourcePath"), "/init.d/");
+  return is_script && absl::c_linear_search(properties.All("WantedBy"), "multi-user.target") ? "enabled" : state;
 }
 
 int ReadBusProperties(sd_bus_message* message, BusProperties* properties, BusTypes only) {

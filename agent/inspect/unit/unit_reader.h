@@ -99,6 +99,10 @@ using BusTypes = absl::Span<const std::pair<absl::string_view, absl::string_view
 // names any, all others are skipped, and one that has another signature is malformed. Negative errno: malformed.
 int ReadBusProperties(sd_bus_message* message, BusProperties* properties, BusTypes only = {});
 
+// Returns UnitFileState, but "enabled" for an init script that starts at boot. systemd calls every init script
+// "generated".
+std::string UnitFileStateOf(const BusProperties& properties);
+
 // Fills in all but `unit`, the digests of `facts` (their paths are set), and environment files. Secrets among
 // the settings are masked: in Environment by their names, in commands as far as an argument NAME=VALUE tells.
 void SetFromProperties(const BusProperties& properties, UnitState* state);

@@ -81,6 +81,7 @@ std::string CommandText(const UnitCommand& command) {
 }
 
 std::string SettingText(const BusProperties& properties, const std::string& name) {
+  if (name == "UnitFileState") return UnitFileStateOf(properties);
   std::vector<std::string> texts;
   if (IsExec(name)) {
     const auto found = properties.commands.find(name);

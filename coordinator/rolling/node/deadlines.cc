@@ -48,7 +48,8 @@ absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
 
 std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) {
   std::string text =
-      absl::StrCat("the instance had not recovered ", absl::FormatDuration(FromProto(context.op.spec.step_deadline())),
+      absl::StrCat("the instance had not recovered ",
+                   absl::FormatDuration(absl::Ceil(FromProto(context.op.spec.step_deadline()), absl::Seconds(1))),
                    " after it was allowed to run again (--step-deadline); still waiting for ",
                    WaitsFor(context.op, context.view, run));
   if (run.health == v1::NODE_HEALTH_SICK) {

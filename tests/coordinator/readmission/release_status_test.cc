@@ -191,5 +191,12 @@ TEST_F(ReleaseStatusTest, ARolloutThatWasOvertakenDoesNotBringItsOlderReleaseBac
   EXPECT_TRUE(may_start(older)) << "the newer release has failed and is gone";
 }
 
+TEST_F(ReleaseStatusTest, APreviousReleaseWithoutAVersionIsNamedByItsDigest) {
+  rollout_.end->set_state(v1::OPERATION_STATE_PASSED);
+  Record(rollout_);
+  EXPECT_THAT(ReleaseStatusesOf(view_, false).at(0).previous(),
+              testing::Contains("sha256 " + std::string(kBefore1).substr(0, 8)));
+}
+
 }  // namespace
 }  // namespace jettyfleet

@@ -77,7 +77,10 @@ class RolloutDeskTest : public testing::Test {
         [&](RolloutDesk::Done done) { rollouts_.Plan(spec, /*compare_archives=*/false, &plan_, std::move(done)); });
   }
   absl::Status Start(const v1::DrillSpec& spec) {
-    return Await([&](RolloutDesk::Done done) { rollouts_.Start(spec, "q-1", &started_, std::move(done)); });
+    v1::StartRolloutRequest request;
+    request.set_request_id("q-1");
+    *request.mutable_spec() = spec;
+    return Await([&](RolloutDesk::Done done) { rollouts_.Start(request, &started_, std::move(done)); });
   }
   // An operation that hears nobody asks for nothing, and ends as soon as it is told to.
   void LoseAgents() {
@@ -128,6 +131,7 @@ class RolloutDeskTest : public testing::Test {
                         agents_,
                         operations_,
                         store_.desk(),
+                        claims_,
                         {.may_start = [this](const v1::DrillSpec&) { return rights_.ok(); },
                          .judge_targets = [this](const v1::DrillSpec&) { return rights_; }}};
   std::thread thread_;

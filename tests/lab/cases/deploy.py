@@ -85,7 +85,7 @@ def test_full_the_manuals_ci_job(lab):
 
     def run_pipeline(secret, war):
         tag = f"v3.{time.time_ns() // 1_000_000}"
-        lab.put("ops-01", "/root/job/counter.war", war(tag))
+        lab.put("ops-01", "/root/job/counter.war", war(tag.removeprefix("v")))
         return tag, _as(lab, secret, deploy.replace("app.war", "counter.war").replace(" blue", f" {lab.name}"), tag)
 
     go_on = go_on.replace(" blue", f" {lab.name}")
@@ -99,7 +99,7 @@ def test_full_the_manuals_ci_job(lab):
         with _described_with(lab, of_resource="    deploy: {pause_after_canaries: true}\n"):
             canary, done = run_pipeline(secret, wars.counter)
             _expect(done, 0, f"paused: .*counter {canary} on node-0.; 3 of 3 nodes serving")
-            check(_junit(lab) == 0 and lab.versions() == {good, canary}, f"the nodes serve {lab.versions()}")
+            check(_junit(lab) == 0 and lab.versions() == {good[1:], canary[1:]}, f"the nodes serve {lab.versions()}")
             viewer = _secret(lab, "viewer")
             for command in (go_on, "jettyfleet rollback"):
                 denied = _as(lab, viewer, command)

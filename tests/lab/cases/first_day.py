@@ -64,7 +64,7 @@ def test_full_the_first_page_as_it_is_printed(lab):
         printed = _type(lab, deploy)
         check(printed.endswith(f"deployed: {lab.name} runs app 1.1; 3 of 3 nodes serving\n"), printed)
         check(all(f"{node}: drained" in printed for node in lab.nodes) and lab.versions() == {"1.1"}, printed)
-        check(re.search(r"app 1\.1 +3 .* operator root", _type(lab, releases)), "`releases` lacks the deployment")
+        check(re.search(r"app 1\.1 +3 .* operator root +sha256 ", _type(lab, releases)), "`releases` lacks the deployment")
         printed = _type(lab, rollback)
         check(re.search(r"\nrolled back: .*; 3 of 3 nodes serving\n$", printed) and lab.versions() == first, printed)
         printed = _type(lab, deploy_broken, code=1)

@@ -141,5 +141,15 @@ TEST(UnitSettings, OfAUnitThatIsNotThere) {
   EXPECT_THAT(state.writable_paths, IsEmpty());
 }
 
+TEST(UnitSettings, AnInitScriptThatStartsAtBootIsEnabled) {
+  BusProperties script;
+  script.values = {{"UnitFileState", {"generated"}}, {"SourcePath", {"/etc/init.d/solr"}}};
+  EXPECT_EQ(UnitFileStateOf(script), "generated");
+  script.values["WantedBy"] = {"graphical.target", "multi-user.target"};
+  EXPECT_EQ(UnitFileStateOf(script), "enabled");
+  script.values["SourcePath"] = {"/etc/containers/systemd/solr.container"};
+  EXPECT_EQ(UnitFileStateOf(script), "generated") << "systemctl cannot disable it";
+}
+
 }  // namespace
 }  // namespace jettyfleet
