@@ -68,6 +68,18 @@ grpc::Status FindArchive(const v1::ListArchivesResponse& store, std::string name
   return {grpc::NOT_FOUND, absl::StrCat("the coordinator has no ", name, " ", to, "; see 'jettyfleet archive list'")};
 }
 
+// Names come from files, so a version may have been deployed to the same place under another name. Returns it, or "".
+std::string FindEarlierName(const v1::ListOperationsResponse& rollouts, const v1::Deployment& latest,
+                            const std::string& version) {
+  for (auto one = rollouts.operations().rbegin(); one != rollouts.operations().rend(); ++one) {
+    const v1::RolloutSpec& rollout = one->spec().rollout();
+    const bool is_same_place =
+        one->spec().resource() == latest.resource() && rollout.target() == latest.parts(0).target();
+    if (is_same_place && IsSameVersion(rollout.version(), version)) return rollout.name();
+  }
+  return "";
+}
+
 // Returns the latest passed deployment that replaced the release `to`, which is a version or the beginning of a digest.
 std::string FindDeploymentAfter(const v1::ListOperationsResponse& rollouts, const std::string& resource,
                                 absl::string_view to) {
@@ -92,8 +104,10 @@ grpc::Status CheckMayGoBack(const v1::ListArchivesResponse& store, const v1::Dep
   for (const v1::RolloutPart& part : deployment.parts()) {
     v1::ArchiveEntry deployed;
     if (!FindArchive(store, part.name(), part.version(), &deployed).ok()) continue;
-    if (!target.has_value() && deployed.cannot_go_back()) return CannotGoBack(part.name(), part.version());
-    if (!target.has_value() || target->name() != part.name()) continue;
+    if (!target.has_value() || target->name() != part.name()) {
+      if (deployed.cannot_go_back()) return CannotGoBack(part.name(), part.version());
+      continue;
+    }
     for (const v1::ArchiveEntry& entry : store.entries()) {
       const bool is_between = FromProto(entry.pushed_at()) > FromProto(target->pushed_at()) &&
                               FromProto(entry.pushed_at()) <= FromProto(deployed.pushed_at());
@@ -192,14 +206,18 @@ ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployA
   std::optional<v1::ArchiveEntry> target;
   std::string undone = id;
   if (status.ok() && !undoes) status = FindArchive(store, deployment.parts(0).name(), deploy.to, &target.emplace());
-  // The nodes may have kept a release that the coordinator never had.
   if (status.error_code() == grpc::NOT_FOUND) {
     v1::ListOperationsResponse rollouts;
     const ExitCode read = ReadOperations(session, run.cluster().cluster(), "rollout", &rollouts);
     if (read != kExitYes) return read;
-    undone = FindDeploymentAfter(rollouts, release.resource(), deploy.to);
-    target.reset();
-    if (!undone.empty()) status = grpc::Status::OK;
+    const std::string name = FindEarlierName(rollouts, deployment, deploy.to);
+    if (!name.empty()) status = FindArchive(store, name, deploy.to, &*target);
+    if (status.error_code() == grpc::NOT_FOUND) {
+      // The nodes may have kept a release that the coordinator never had.
+      undone = FindDeploymentAfter(rollouts, release.resource(), deploy.to);
+      target.reset();
+      if (!undone.empty()) status = grpc::Status::OK;
+    }
   }
   if (status.ok() && !arguments.force) status = CheckMayGoBack(store, deployment, target);
   if (!status.ok()) return run.Refuse(status);

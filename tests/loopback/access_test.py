@@ -66,6 +66,7 @@ COMMANDS = [
     ("deploy", "deploy", "counter:none", "{cluster}"),
     # The recorded cluster has no deployment, so these two end after a look. The lab's deploy.py has them with one.
     ("look", "deploy", "--continue", "{cluster}"), ("look", "rollback", "{cluster}"),
+    ("any", "setup", "{cluster}", "--nodes", "nobody", "--print"),
     # These name no cluster. In a fleet of one they mean that one; tests/lab/cases/access.py has a larger fleet.
     ("look", "clusters"), ("look", "rollout", "history"), ("look", "drill", "compare", "{drill}", "{drill}"),
 ]
