@@ -212,11 +212,16 @@ ExitCode RunSetup(Session& session, const SetupArguments& arguments) {
   };
   const SetupProgress progress(console, *site);
   if (!progress.Run(site->own_host, CoordinatorSteps(*site))) return stop();
-  bool has_failed = false;
+  bool have_all_joined = true;
+  bool are_requirements_met = true;
   for (const SetupHost& host : site->hosts) {
-    if (!progress.Run(host.name, AgentSteps(*site, host)) || !progress.CheckRequirements(host)) has_failed = true;
+    if (!progress.Run(host.name, AgentSteps(*site, host))) {
+      have_all_joined = false;
+    } else if (!progress.CheckRequirements(host)) {
+      are_requirements_met = false;
+    }
   }
-  if (has_failed) return stop();
+  if (!have_all_joined) return stop();
 
   if (const ExitCode opened = session.Open(); opened != kExitYes) return opened;
   v1::DescribeResponse found;
@@ -228,7 +233,11 @@ ExitCode RunSetup(Session& session, const SetupArguments& arguments) {
       if (host.is_node && !progress.Run(host.name, {AllowTreeStep(host, tree)})) return stop();
     }
   }
-  return WriteDescription(console, arguments.out, DescriptionWithRemarks(found));
+  // A missing requirement does not hold the description back, because a new node's application may only be stopped.
+  const ExitCode written = WriteDescription(console, arguments.out, DescriptionWithRemarks(found));
+  if (written != kExitYes || are_requirements_met) return written;
+  return FailWith(console, "a host lacks a requirement; see the advice above before you apply the description",
+                  kExitNo);
 }
 
 }  // namespace jettyfleet
