@@ -173,7 +173,7 @@ TEST(ManualTest, ThePageOnRightsHasEachCommandInItsRow) {
   }
 }
 
-// Commands in the pages that say more than their name, by where they stand. `pki` and `setup` would change this host.
+// Commands in the pages that say more than their name, by where they stand. `pki` works without a coordinator.
 std::map<std::string, std::string> QuotedCommands() {
   static const auto* const quoted =
       new std::regex("`jettyfleet ([^`|>;&#]+)[^`]*`|^    (?:[$#] )?jettyfleet ([a-z][^|>;&#]*)");
@@ -188,9 +188,9 @@ std::map<std::string, std::string> QuotedCommands() {
       for (std::sregex_iterator match(line.begin(), line.end(), *quoted), end; match != end; ++match) {
         const std::string command = (*match)[1].str() + (*match)[2].str();
         const bool is_pattern = command.find_first_of("[{") != std::string::npos || absl::StrContains(command, "…");
-        const bool is_local = absl::StartsWith(command, "pki ") || absl::StartsWith(command, "setup ");
-        if (is_pattern || is_local || std::regex_match(command, *only_named)) continue;
-        commands[absl::StrCat(entry.path().string(), ":", number, ": ", command)] = command;
+        if (is_pattern || absl::StartsWith(command, "pki ") || std::regex_match(command, *only_named)) continue;
+        commands[absl::StrCat(entry.path().string(), ":", number, ": ", command)] =
+            absl::StartsWith(command, "setup ") ? command + " --print" : command;
       }
     }
   }
