@@ -18,7 +18,7 @@
 namespace jettyfleet {
 namespace {
 
-// Returns true if the argument is no file, but the NAME:VERSION of an archive that the coordinator has.
+// Returns true if the argument has the form NAME:VERSION, and no file of that name exists.
 bool NamesStoredArchive(const std::string& argument) {
   std::error_code ignored;
   return absl::StrContains(argument, ':') && !absl::StrContains(argument, '/') &&

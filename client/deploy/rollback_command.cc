@@ -149,7 +149,7 @@ ExitCode Undo(DeploymentRun& run, const Arguments& arguments, const std::string&
   const bool is_unchanged = absl::c_none_of(report.nodes(), [](const auto& node) { return node.has_leave(); });
   if (is_unchanged && !report.spec().rollout().has_continues())
     return run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes);
-  // The abort has changed something, so this is no mere refusal.
+  // The abort has changed something, so the result is a failure and not a refusal.
   run.session().FailMutation(status, "jettyfleet releases");
   return run.Finish(v1::DeployResult::OUTCOME_FAILED, kExitNo);
 }

@@ -132,7 +132,7 @@ class Describer {
     jettys_.push_back(&outside_);
     const std::string where =
         runs ? absl::StrCat("runs outside the cluster, on ", absl::StrJoin(NodesWithJava(java_, unit), ", "))
-             : "is installed, but is no resource of the cluster yet";
+             : "is installed, but is not a cluster resource yet";
     Remark(absl::StrCat(unit, ".service ", where,
                         ". Check that this unit is your application. 'jettyfleet plan' shows what would be created"));
   }

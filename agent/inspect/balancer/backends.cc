@@ -25,7 +25,7 @@ uint32_t PortIn(absl::string_view text) {
   return absl::SimpleAtoi(text, &port) && port <= UINT16_MAX ? port : 0;
 }
 
-// Leaves out what is no single TCP port, such as a Unix socket or a range.
+// Adds only single TCP ports, and leaves out Unix sockets and port ranges.
 void AddListeners(const HaproxyBackend& section, v1::BackendFact* backend) {
   for (const auto& [bind, is_tls] : section.binds) {
     absl::string_view address = bind;
