@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
+#include "common/http/credentials_file.h"
 #include "common/http/expected_response.h"
 #include "common/identity.h"
 #include "common/text.h"
@@ -137,7 +138,7 @@ std::string Substitute(absl::string_view text, absl::string_view line, Encoder e
 }
 
 absl::StatusOr<std::string> CredentialsLine(const v1::HttpRequest& request, const std::string& text) {
-  std::string line(absl::StripAsciiWhitespace(SavedText(text)));
+  std::string line = ParseCredentialsFile(text).secret;
   const bool is_one_line = !line.empty() && absl::c_none_of(line, absl::ascii_iscntrl);
   const bool needs_user = !HasPlaceholders(request) || RequestContains(request, kUserPlaceholder) ||
                           RequestContains(request, kPasswordPlaceholder);

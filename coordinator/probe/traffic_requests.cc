@@ -8,7 +8,9 @@
 #include "absl/strings/str_cat.h"
 #include "common/description/requests.h"
 #include "common/file.h"
+#include "common/http/credentials_file.h"
 #include "common/identity.h"
+#include "coordinator/probe/http_url.h"
 
 namespace jettyfleet {
 namespace {
@@ -52,6 +54,11 @@ absl::StatusOr<PreparedRequest> PrepareWithLogin(const v1::HttpRequest& request,
   }
   const absl::StatusOr<std::string> text = ReadCredentials(directory, request.credentials());
   if (!text.ok()) return text.status();
+  const std::string host = ParseHttpUrl(traffic.url()).value_or(HttpUrl()).host;
+  if (!ParseCredentialsFile(*text).MayBeSentTo(host)) {
+    return CredentialsError(absl::StrCat(directory, "/", request.credentials(), " may not be sent to ", host,
+                                         "; if it should be, add that name to the file's line 'hosts ='"));
+  }
   absl::StatusOr<PreparedRequest> prepared = PrepareRequest(request, *text);
   if (prepared.ok()) return prepared;
   return CredentialsError(absl::StrCat(directory, "/", request.credentials(), ": ", prepared.status().message()));

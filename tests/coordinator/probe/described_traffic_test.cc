@@ -185,5 +185,26 @@ TEST(DescribedTrafficTest, CredentialsComeFromAPrivateFile) {
             "Bearer token");
 }
 
+TEST(TrafficCredentialsTest, AFileGoesOnlyToTheHostsThatItNames) {
+  const TemporaryDirectory directory;
+  const std::string file = absl::StrCat(directory.path(), "/probe");
+  std::ofstream(file) << "tester:secret\r\nhosts = LB-01, shop.example.com\r\n";
+  chmod(file.c_str(), 0600);
+  const auto prepare = [&](const std::string& url) {
+    return PrepareTrafficRequests(Traffic(url, "credentials: 'probe'"), directory.path());
+  };
+  for (const char* const url : {"http://lb-01/", "https://Shop.example.com:8443/cart"}) {
+    ASSERT_TRUE(prepare(url).ok()) << prepare(url).status();
+    EXPECT_EQ(prepare(url)->front().prepared.headers.at("Authorization"), "Basic dGVzdGVyOnNlY3JldA==");
+  }
+  for (const char* const url : {"http://lb-011/", "http://lb-01.example.org/", "http://example.com/lb-01"}) {
+    EXPECT_THAT(std::string(prepare(url).status().message()), HasSubstr("/probe may not be sent to")) << url;
+  }
+  for (const char* const mistake : {"hosts =", "host = lb-01", "hosts: lb-01"}) {
+    std::ofstream(file) << "tester:secret\n" << mistake << "\n";
+    EXPECT_FALSE(prepare("http://lb-01/").ok()) << mistake;
+  }
+}
+
 }  // namespace
 }  // namespace jettyfleet
