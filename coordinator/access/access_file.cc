@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "common/log.h"
 
 namespace jettyfleet {
@@ -93,16 +94,19 @@ void AccessFile::Follow() {
   view_.warnings.clear();
   absl::StatusOr<v1::AccessRules> rules = text.ok() ? ParseAccessRules(*text, path_, &view_.warnings) : text.status();
   if (rules.ok()) {
-    if (*text != view_.text) ++view_.version;
+    if (*text != view_.text || !policy_.suspended().empty()) ++view_.version;
     policy_.SetRules(*std::move(rules));
     view_.text = *text;
     view_.problem = absl::OkStatus();
     return LogInfo(absl::StrCat("access file ", path_, ": ", policy_.rules().rules_size(), " rules"));
   }
+  if (text.ok() && policy_.SuspendUnmentioned(*text)) ++view_.version;
+  const std::string removed = absl::StrJoin(policy_.suspended(), ", ");
   view_.problem = absl::Status(rules.status().code(),
                                absl::StrCat("access file ", rules.status().message(), "; ",
                                             view_.text.empty() ? "until it can be read, everyone has read-only access"
-                                                               : "the last valid version stays in effect"));
+                                                               : "the last valid version stays in effect",
+                                            removed.empty() ? "" : ", without the removed users: ", removed));
   LogError(view_.problem.message());
 }
 

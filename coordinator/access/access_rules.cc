@@ -8,6 +8,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/str_split.h"
 #include "common/description/label.h"
 #include "common/description/yaml_fields.h"
 #include "common/text.h"
@@ -243,14 +244,33 @@ AccessPolicy::AccessPolicy() { rules_.set_others(kLook); }
 
 void AccessPolicy::SetRules(v1::AccessRules rules) {
   rules_ = std::move(rules);
+  suspended_.clear();
   for (const v1::AccessGroup& group : rules_.groups())
     ever_named_.insert(group.members().begin(), group.members().end());
   for (const v1::AccessRule& rule : rules_.rules()) ever_named_.insert(rule.who().begin(), rule.who().end());
 }
 
+bool AccessPolicy::SuspendUnmentioned(absl::string_view invalid_text) {
+  std::set<std::string> people;
+  for (const v1::AccessRule& rule : rules_.rules()) people.insert(rule.who().begin(), rule.who().end());
+  for (const v1::AccessGroup& group : rules_.groups()) people.erase(group.name());
+  for (const v1::AccessGroup& group : rules_.groups()) people.insert(group.members().begin(), group.members().end());
+  std::set<std::string> unmentioned = people;
+  const std::string text(SavedText(std::string(invalid_text)));
+  for (const absl::string_view line : absl::StrSplit(text, '\n')) {
+    for (const absl::string_view word :
+         absl::StrSplit(line.substr(0, line.find('#')), absl::ByAnyChar(" \t\r,:;[]{}\"'"))) {
+      unmentioned.erase(std::string(word));
+    }
+  }
+  if (unmentioned == people) return false;
+  return std::exchange(suspended_, unmentioned) != unmentioned;
+}
+
 void AccessPolicy::AddEverNamed(const std::set<std::string>& names) { ever_named_.insert(names.begin(), names.end()); }
 
 AccessPolicy::Entitlement AccessPolicy::EntitlementOf(const std::string& name) const {
+  if (suspended_.contains(name)) return {};
   if (auto rules = RulesNaming(rules_, Exactly(name)); !rules.empty()) return {.rules = std::move(rules)};
   const bool remembers = rules_.others() != kByRole;
   if (rules_.others() == kNothing || (remembers && ever_named_.contains(name))) return {};

@@ -43,6 +43,11 @@ class AccessPolicy {
   AccessPolicy();
 
   void SetRules(v1::AccessRules rules);
+  // An invalid file cannot grant anything, but it can take rights away. Until the next SetRules, the people of the
+  // present rules whom `invalid_text` no longer mentions have none. A text that mentions nobody changes nothing,
+  // because it is probably empty or half written. Returns true if that set of people has changed.
+  bool SuspendUnmentioned(absl::string_view invalid_text);
+  const std::set<std::string>& suspended() const { return suspended_; }
   const v1::AccessRules& rules() const { return rules_; }
   // These are all people whom the present or earlier rules have named.
   const std::set<std::string>& ever_named() const { return ever_named_; }
@@ -72,6 +77,7 @@ class AccessPolicy {
 
   v1::AccessRules rules_;
   std::set<std::string> ever_named_;
+  std::set<std::string> suspended_;
 };
 
 // The journal has each of the following lines behind this prefix.

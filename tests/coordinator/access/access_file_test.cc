@@ -127,6 +127,24 @@ class FollowedFileTest : public testing::Test {
   const v1::ClusterDescription blue_ = Cluster("blue", "");
 };
 
+TEST_F(FollowedFileTest, AUserWhoIsRemovedTogetherWithATypoLosesAccess) {
+  const std::string both = "groups: [{name: web, members: [alice, bob]}]\nrules: [{who: [web], may: [drill]}]\n";
+  Write(both);
+  AccessFile file(path_);
+  const auto may_drill = [&](const char* name) { return file.May(Operator(name), {Right::kDrill, &blue_, {}}); };
+  ASSERT_TRUE(may_drill("bob"));
+  Write("");
+  EXPECT_TRUE(may_drill("bob")) << "a file that is being written locks nobody out";
+  const int version = file.Look().version;
+  Write("groups: [{name: web, members: [alice]}]  # without bob\nrules: [{who: [web], may: [dril]}]\n");
+  EXPECT_TRUE(may_drill("alice"));
+  EXPECT_FALSE(file.May(Operator("bob"), {Right::kLook, &blue_, {}}));
+  EXPECT_GT(file.Look().version, version) << "open streams have to end";
+  EXPECT_THAT(std::string(file.Look().problem.message()), HasSubstr("without the removed users: bob"));
+  Write(both);
+  EXPECT_TRUE(may_drill("bob"));
+}
+
 TEST_F(FollowedFileTest, ABrokenFileChangesNothing) {
   Write(Only("alice", "drill"));
   AccessFile file(path_);
