@@ -104,8 +104,9 @@ absl::StatusOr<bool> DeployedConfiguration::Has(const v1::ConfigurationSet& rend
 absl::StatusOr<std::vector<std::string>> DeployedConfiguration::Changes(const v1::ConfigurationSet& rendered,
                                                                         std::size_t most_lines) const {
   std::vector<std::string> lines;
+  MaskNumbering masks;
   const auto add = [&](const std::string& path, const std::string& before, const std::string& after, const char* what) {
-    const std::string diff = TextDiff(before, after, kLinesOfFile);
+    const std::string diff = masks.Apply(TextDiff(before, after, kLinesOfFile));
     if (diff.empty()) return;
     lines.push_back(absl::StrCat(tree_.PathOf(path), what));
     for (const absl::string_view line : absl::StrSplit(diff, '\n', absl::SkipEmpty())) lines.emplace_back(line);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -235,6 +236,19 @@ std::string MaskOf(absl::string_view value) {
   unsigned char digest[SHA256_DIGEST_LENGTH];
   SHA256(reinterpret_cast<const unsigned char*>(value.data()), value.size(), digest);
   return absl::StrCat("***", absl::BytesToHexString({reinterpret_cast<const char*>(digest), 2}));
+}
+
+std::string MaskNumbering::Apply(absl::string_view text) {
+  constexpr std::string_view kStars = "***";
+  constexpr std::size_t kDigits = 4;
+  std::string numbered(text);
+  for (std::size_t at = numbered.find(kStars); at != std::string::npos; at = numbered.find(kStars, at + 1)) {
+    const std::string digits = numbered.substr(at + kStars.size(), kDigits);
+    if (digits.size() < kDigits || digits.find_first_not_of("0123456789abcdef") != std::string::npos) continue;
+    const std::size_t number = numbers_.try_emplace(digits, numbers_.size() + 1).first->second;
+    numbered.replace(at + kStars.size(), kDigits, absl::StrCat(absl::Hex(number, absl::kZeroPad4)));
+  }
+  return numbered;
 }
 
 std::string MaskValue(absl::string_view value) { return MaskParameters(MaskUserInfo(MaskObfuscated(value))); }

@@ -3,6 +3,7 @@
 #define JETTYFLEET_COMMON_SECRETS_MASK_SECRETS_H_
 
 #include <cstddef>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -13,6 +14,16 @@ namespace jettyfleet {
 // "***" and four hexadecimal digits of the value's SHA-256: enough to see that two values differ (but for one case in
 // 65,536), too little to find a value by trying.
 std::string MaskOf(absl::string_view value);
+
+// The digits of a mask would let a reader test guesses of the secret. Before masked text is shown, this class replaces
+// them with a count, so that equal secrets still look equal in all texts that one object has numbered.
+class MaskNumbering {
+ public:
+  std::string Apply(absl::string_view text);
+
+ private:
+  std::map<std::string, std::size_t> numbers_;
+};
 
 // One value, or a whole command line: masked are what begins with OBF:, MD5: or CRYPT:, a URL's USER:PASSWORD@, and
 // what stands behind a secret's name: NAME=VALUE, "NAME": VALUE, --NAME VALUE.

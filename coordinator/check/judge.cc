@@ -10,6 +10,7 @@
 #include "absl/time/time.h"
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
+#include "common/secrets/mask_secrets.h"
 #include "coordinator/check/advice.h"
 #include "coordinator/check/check.h"
 #include "coordinator/plan/planner.h"
@@ -137,11 +138,12 @@ void AddFinding(const CheckInput& input, const Check& check, const v1::ResourceD
   finding.set_not_applicable(verdict.not_applicable);
   if (resource != nullptr) finding.set_resource(resource->name());
   *finding.mutable_nodes() = {verdict.hosts.begin(), verdict.hosts.end()};
-  finding.set_summary(verdict.summary);
+  MaskNumbering masks;
+  finding.set_summary(masks.Apply(verdict.summary));
   for (const auto& [host, value] : verdict.evidence) {
     v1::Evidence* const evidence = finding.add_evidence();
     evidence->set_host(host);
-    evidence->set_value(value);
+    evidence->set_value(masks.Apply(value));
   }
   if (verdict.passed != v1::ANSWER_YES) finding.set_remedy(Remedy(input, resource, verdict, verdict.remedy.empty() ? check.remedy : verdict.remedy));
   for (const v1::CheckOverride& override : input.view.description.checks()) {

@@ -26,7 +26,7 @@ absl::StatusOr<std::string> FindTaskProgram(const std::string& directory, const 
   return path;
 }
 
-std::string MaskedLine(absl::string_view line) { return OneLine(MaskValue(line)); }
+std::string MaskedLine(absl::string_view line) { return OneLine(MaskNumbering().Apply(MaskValue(line))); }
 
 std::optional<std::string> WarningIn(absl::string_view line) {
   if (absl::ConsumePrefix(&line, "warning: ") || absl::StartsWith(line, kUnavailable)) return MaskedLine(line);

@@ -50,7 +50,7 @@ std::string IdOf(const std::string& unit, absl::Time now) {
 std::string Masked(const std::string& text) {
   std::string masked;
   for (const absl::string_view line : absl::StrSplit(text, '\n')) absl::StrAppend(&masked, MaskValue(line), "\n");
-  return masked;
+  return MaskNumbering().Apply(masked);
 }
 
 std::string Heading(absl::string_view what, absl::Time at) {

@@ -18,6 +18,12 @@ TEST(MaskOf, ShowsADifferenceAndNoMore) {
   EXPECT_EQ(MaskOf("hunter2"), "***f52f");
 }
 
+TEST(MaskNumbering, KeepsWhichSecretsAreEqualAndNothingOfThem) {
+  MaskNumbering masks;
+  EXPECT_EQ(masks.Apply(MaskValue("password=hunter2")), "password=***0001");
+  EXPECT_EQ(masks.Apply(MaskOf("other") + " " + MaskOf("hunter2") + " *** ***xyz"), "***0002 ***0001 *** ***xyz");
+}
+
 // Every "SECRET" has to go, and what is around it to stay.
 void ExpectMasked(TextKind kind, const std::string& text) {
   const std::string masked = MaskSecrets(text, kind);
