@@ -48,6 +48,14 @@ bool ReadKey(absl::string_view key, absl::string_view value, Fact* fact) {
     fact->set_connections_unknown(false);
     return is_number;
   }
+  if (key == "requests") {
+    uint64_t requests = 0;
+    const bool is_count = absl::SimpleAtoi(value, &requests);
+    fact->set_total_requests(requests);
+    // The observer replaces this once it has seen the count stand still.
+    fact->set_last_request_s(0);
+    return is_count;
+  }
   if (key == "health") {
     fact->set_is_down(value == "down" ? v1::ANSWER_YES : v1::ANSWER_NO);
     return value == "up" || value == "down";

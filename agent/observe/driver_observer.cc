@@ -120,7 +120,17 @@ void DriverObserver::Publish(Backend& backend, const Listing& listed) {
   const std::vector<v1::LbServerFact> before = std::exchange(backend.servers, {});
   if (listed.ok() && !backend.watched.empty()) backend.servers = *listed;
   for (const v1::WatchedServer& watched : backend.watched) MarkWatched(watched, listed, &backend.servers);
-  for (v1::LbServerFact& fact : backend.servers) *fact.mutable_observed_at() = ToProto(absl::Now());
+  const absl::Duration now = SystemClock().MonotonicNow();
+  const auto counts_before = std::exchange(backend.request_counts, {});
+  for (v1::LbServerFact& fact : backend.servers) {
+    *fact.mutable_observed_at() = ToProto(absl::Now());
+    if (!fact.has_last_request_s()) continue;
+    const auto count = counts_before.find(fact.server());
+    const bool is_unchanged = count != counts_before.end() && count->second.first == fact.total_requests();
+    const absl::Duration since = is_unchanged ? count->second.second : now;
+    backend.request_counts[fact.server()] = {fact.total_requests(), since};
+    fact.set_last_request_s(static_cast<int32_t>(absl::ToInt64Seconds(now - since)));
+  }
   servers_.clear();
   for (const auto& [name, each] : backends_) servers_.insert(servers_.end(), each.servers.begin(), each.servers.end());
   v1::HostChange change = ChangeOfServers(before, backend.servers, !backend.awaiting_this_run.empty());

@@ -2,10 +2,12 @@
 #ifndef JETTYFLEET_AGENT_OBSERVE_DRIVER_OBSERVER_H_
 #define JETTYFLEET_AGENT_OBSERVE_DRIVER_OBSERVER_H_
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -37,6 +39,9 @@ class DriverObserver final : public ServerObserver {
     std::string name;
     std::vector<v1::WatchedServer> watched;
     std::vector<v1::LbServerFact> servers;
+    // For each server, this holds its count of requests and the reading of the monotonic clock when that was first
+    // seen.
+    std::map<std::string, std::pair<uint64_t, absl::Duration>> request_counts;
     bool is_running = false;
     bool is_hanging = false;
     // Its driver has answered slowly before, so a slow answer does not mean that it hangs.

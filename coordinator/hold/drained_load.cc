@@ -7,7 +7,8 @@ namespace {
 
 // Unknown, as of an agent that does not tell, is no rest.
 bool IsIdleFor(const v1::LbServerFact& server, absl::Duration idle) {
-  if (!server.has_last_request_s()) return false;
+  // A load balancer without a drain state has disabled the server, so no user can reach it any more.
+  if (!server.has_last_request_s()) return server.admin_state() == v1::LbServerFact::ADMIN_STATE_MAINT;
   return server.last_request_s() < 0 || absl::Seconds(server.last_request_s()) >= idle;
 }
 

@@ -49,7 +49,7 @@ def status(backend: str) -> list[str]:
         connections = member.busy + len(old.intersection(sockets.connected_to(host, port) or ()))
         lines.append(status_line(
             names.get((host, port), f"{host}:{port}"[-63:]), member.state, address=ip_address(host), port=port,
-            health=member.health, connections=connections,
+            health=member.health, connections=connections, requests=member.requests,
             backup="yes" if member.backup or member.set > first_set else None, source="local"))
     return lines
 

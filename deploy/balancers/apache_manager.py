@@ -21,6 +21,7 @@ class Member:
     def __init__(self, cells: dict[str, str]) -> None:
         self.url = cells["Worker URL"]
         self.busy = int(cells["Busy"])
+        self.requests = int(cells["Elected"])
         flags = set(cells["Status"].split())
         self.state = "maint" if flags & {"Dis", "Stop"} else "drain" if "Drn" in flags else "ready"
         self.backup = bool(flags & {"Stby", "Spar"})

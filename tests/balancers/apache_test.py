@@ -48,7 +48,8 @@ class ApacheTest(DriverTest):
         self.file.write_bytes(MEMBERS)
 
     def test_status_comes_from_apache_and_health_only_from_checks(self):
-        self.assertIn("b ready address=::1 port=28181 connections=0 source=local\n", self.call("status jetty"))
+        self.assertRegex(self.call("status jetty"),
+                         r"b ready address=::1 port=28181 connections=0 requests=\d+ source=local\n")
         self.server.page = B_DISABLED
         self.assertRegex(self.call("status jetty"), "a ready .*health=up.*\nb maint .*health=down")
 

@@ -197,6 +197,23 @@ TEST_F(DriverTest, AHangingDriverHoldsUpNoReadingOfAnother) {
   EXPECT_TRUE(LoopUntil(*loop_, [&observer] { return observer.servers().size() == 4; }));
 }
 
+TEST_F(DriverTest, AServerIsIdleWhileItsCountOfRequestsStandsStill) {
+  Install("echo a drain requests=7; echo b ready requests=$(date +%s%N); echo c ready");
+  DriverObserver observer(*loop_, runner_, directories_, [](v1::HostChange) {});
+  std::vector<v1::WatchedServer> watched(1);
+  watched[0].set_backend("web@site");
+  watched[0].set_server("a");
+  observer.SetWatched(watched);
+  for (int reading = 0; reading < 4; ++reading) {
+    bool is_read = false;
+    observer.Read([&is_read] { is_read = true; });
+    ASSERT_TRUE(LoopUntil(*loop_, [&is_read] { return is_read; }));
+  }
+  EXPECT_GE(observer.servers()[0].last_request_s(), 1);
+  EXPECT_EQ(observer.servers()[1].last_request_s(), 0);
+  EXPECT_FALSE(observer.servers()[2].has_last_request_s());
+}
+
 TEST_F(DriverTest, TheObserverReportsListedMissingAndDroppedServers) {
   v1::HostChange last;
   DriverObserver observer(*loop_, runner_, directories_, [&last](v1::HostChange change) { last = std::move(change); });

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "common/proto_time.h"
+#include "coordinator/hold/drained_load.h"
 #include "tests/coordinator/rolling/decide_case.h"
 #include "tests/coordinator/rolling/records/two_applications.h"
 
@@ -130,6 +131,18 @@ std::vector<DecideCase> CasesWithTwoApplications() {
 }
 
 INSTANTIATE_TEST_SUITE_P(DrainWithTwoApplications, Decides, testing::ValuesIn(CasesWithTwoApplications()), CaseName);
+
+TEST(DrainedLoadTest, AnIdleDrainWaitsOnlyForAServerThatUsersCanStillReach) {
+  const auto is_over = [](v1::LbServerFact::AdminState state) {
+    v1::LbServerFact server;
+    server.set_admin_state(state);
+    DrainedLoad load({.least = absl::ZeroDuration(), .idle = absl::Minutes(5)});
+    load.Add(server);
+    return load.IsOver(absl::Seconds(1));
+  };
+  EXPECT_FALSE(is_over(v1::LbServerFact::ADMIN_STATE_DRAIN));
+  EXPECT_TRUE(is_over(v1::LbServerFact::ADMIN_STATE_MAINT));
+}
 
 }  // namespace
 }  // namespace jettyfleet
