@@ -95,7 +95,7 @@ constexpr ConfKey AllowedPathsKey(absl::string_view name) {
 constexpr ConfKey kAgentKeys[] = {
     {.name = "coordinator",
      .form = ConfKey::Form::kHostList,
-     .repeat = ConfKey::Repeat::kAddsIfAdjacent,
+     .repeat = ConfKey::Repeat::kAdds,
      .check = CoordinatorValue},
     OptionalKey("node", WordValue),
     OptionalKey("cluster", WordValue),

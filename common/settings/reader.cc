@@ -132,11 +132,10 @@ void WarnOfAmbiguousComment(const ConfEntry& entry, Form form, FileDiagnostics* 
                                  "; put the value in quotes to show where it ends"));
 }
 
-void AddValue(const ConfKey& key, const ConfValue& value, bool is_adjacent, ConfValues* values,
-              FileDiagnostics* diagnostics) {
+void AddValue(const ConfKey& key, const ConfValue& value, ConfValues* values, FileDiagnostics* diagnostics) {
   ConfValue& first = values->try_emplace(std::string(key.name), value).first->second;
   if (first.items == value.items) return;
-  if (key.repeat == ConfKey::Repeat::kAdds || (key.repeat == ConfKey::Repeat::kAddsIfAdjacent && is_adjacent)) {
+  if (key.repeat == ConfKey::Repeat::kAdds) {
     first.items.insert(first.items.end(), value.items.begin(), value.items.end());
     return;
   }
@@ -161,7 +160,6 @@ std::string UnknownKeyMessage(const ConfEntry& entry, absl::Span<const ConfKey> 
 ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const ConfKey> keys,
                            FileDiagnostics* diagnostics) {
   ConfValues values;
-  const ConfKey* previous = nullptr;
   for (const ConfEntry& entry : entries) {
     const ConfKey* const key = FindConfKey(keys, entry.key);
     if (key == nullptr) {
@@ -172,9 +170,8 @@ ConfValues ReadConfEntries(absl::Span<const ConfEntry> entries, absl::Span<const
       diagnostics->Error(entry.line, absl::StrCat("'", key->name, "' ", items.status().message()));
     } else {
       WarnOfAmbiguousComment(entry, key->form, diagnostics);
-      AddValue(*key, {entry.line, *items}, key == previous, &values, diagnostics);
+      AddValue(*key, {entry.line, *items}, &values, diagnostics);
     }
-    previous = key;
   }
   return values;
 }

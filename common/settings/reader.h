@@ -25,7 +25,7 @@ struct ConfKey {
   };
   enum class Empty { kRefused, kOnlyQuoted, kBetterQuoted, kAllowed };
   // A key may always be repeated with the same value.
-  enum class Repeat { kRefused, kAddsIfAdjacent, kAdds, kReplaces };
+  enum class Repeat { kRefused, kAdds, kReplaces };
   // Returns the value in its canonical form, or an error whose message can follow the key's name.
   using Check = absl::StatusOr<std::string> (*)(const std::string& value);
 

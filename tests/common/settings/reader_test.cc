@@ -36,8 +36,7 @@ TEST(ConfReader, RepeatedKeysAddUpOrConflict) {
   EXPECT_EQ(Read(AgentConfKeys(), "coordinator=a:1\n# next\ncoordinator=b:2"), "coordinator=a:1|b:2");
   EXPECT_EQ(Read(AgentConfKeys(), "archives-below=/a\nnode=n\narchives-below='/b c'\nnode='n'"),
             "archives-below=/a|/b c node=n");
-  EXPECT_THAT(Read(AgentConfKeys(), "coordinator=a:1\nnode=n\ncoordinator=b:2"),
-              StartsWith("f:3: 'coordinator' is already set on line 1;"));
+  EXPECT_EQ(Read(AgentConfKeys(), "coordinator=a:1\nnode=n\ncoordinator=b:2"), "coordinator=a:1|b:2 node=n");
   EXPECT_THAT(Read(ClientConfKeys(), "coordinator=a:1\ncoordinator=b:2"),
               StartsWith("f:2: 'coordinator' is already set on line 1;"));
 }
