@@ -14,6 +14,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "agent/act/outcome.h"
 #include "agent/archive/linked_release.h"
 #include "agent/archive/release_users.h"
@@ -358,12 +359,22 @@ class LinkedTree final : public LinkedRelease {
   }
 
   // FailedPrecondition is a refusal.
+  // This is no reason to refuse, because a site may deploy a shared tree once for each of its units.
+  void RemarkOnSharedUse() {
+    if (!deployed_.ok()) return;
+    const std::set<std::string> services = ServicesUsing(RealPathOf(deployed_.get()));
+    if (services.size() < 2) return;
+    remarks_.push_back(absl::StrCat(absl::StrJoin(services, " and "), " use ", target_.string(),
+                                    ", but only one of them is restarted and tested; give each a link of its own"));
+  }
+
   absl::Status CheckAndAdaptNext(const v1::StageArchive& act) {
     absl::Status status = SurveyDeployed({});
     if (status.ok() && !IsForKeptRelease(act)) status = CheckLinkDestinations();
     if (status.ok() && !unpacked_.has_value()) status = CheckKeptTreeIsUndamaged();
     if (status.ok() && unpacked_.has_value() && !IsForKeptRelease(act)) status = CheckLayout();
     if (status.ok()) RemarkOnGuess();
+    if (status.ok()) RemarkOnSharedUse();
     if (status.ok()) status = CheckSiteFiles(std::numeric_limits<int64_t>::min());
     if (status.ok() && (unpacked_.has_value() || !act.only_compare())) status = AdaptNext();
     if (status.ok() && unpacked_.has_value()) {

@@ -11,6 +11,7 @@
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
 #include "absl/strings/strip.h"
 #include "agent/inspect/path/mountinfo.h"
 #include "common/archive/tree_paths.h"
@@ -25,6 +26,7 @@ constexpr const char* kUsualLinkDirectories[] = {"/opt", "/srv", "/usr/local", "
 constexpr int kLevelsSearchedForLinks = 3;
 constexpr std::size_t kMaxEntriesSearchedForLinks = 50'000;
 constexpr std::size_t kMaxMapsBytes = 16 << 20;
+constexpr std::size_t kMaxControlGroupBytes = 16 << 10;
 
 std::vector<fs::path> OtherProcesses() {
   std::vector<fs::path> processes = PathsIn("/proc");
@@ -148,6 +150,20 @@ std::string FindUserOfRelease(const std::string& release, const std::vector<std:
     if (user.empty() && !directory.empty()) user = search.FindBelow(directory);
   }
   return user;
+}
+
+std::set<std::string> ServicesUsing(const std::string& release) {
+  std::set<std::string> services;
+  for (const fs::path& process : OtherProcesses()) {
+    if (!ProcessUses(process, release)) continue;
+    const std::string groups = ReadSmallFile(process / "cgroup", kMaxControlGroupBytes).value_or("");
+    std::string innermost;
+    for (const absl::string_view part : absl::StrSplit(groups, absl::ByAnyChar("/\n"))) {
+      if (absl::EndsWith(part, ".service")) innermost = std::string(part);
+    }
+    if (!innermost.empty() && !absl::StartsWith(innermost, "jettyfleet-")) services.insert(innermost);
+  }
+  return services;
 }
 
 std::set<std::string> FilesOpenForWriting(const std::string& tree) {

@@ -14,6 +14,9 @@ namespace jettyfleet {
 // are looked for in the upper levels of `link_directories`, and of the directories in which sites install applications.
 std::string FindUserOfRelease(const std::string& release, const std::vector<std::string>& link_directories);
 
+// Returns the systemd services of the processes that use `release` or something below it.
+std::set<std::string> ServicesUsing(const std::string& release);
+
 // Returns the files below `tree` that a process has open for writing.
 std::set<std::string> FilesOpenForWriting(const std::string& tree);
 
