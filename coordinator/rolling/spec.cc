@@ -244,7 +244,7 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, bool watches_a
 absl::Status CheckRolloutSpec(const v1::ClusterDescription& description, const v1::DrillSpec& spec) {
   const bool is_rollout = spec.scenario() == v1::SCENARIO_ROLLOUT;
   if (is_rollout != spec.has_rollout()) {
-    return absl::InvalidArgumentError(is_rollout ? "the rollout does not say what to roll out"
+    return absl::InvalidArgumentError(is_rollout ? "the rollout does not say what to deploy"
                                                  : "--archive, --restart and --task are valid only for a rollout");
   }
   if (!is_rollout) return absl::OkStatus();
@@ -306,6 +306,9 @@ absl::Duration DefaultLease(const v1::DrillSpec& spec, absl::Duration start, abs
   return std::min(std::max(lease, 2 * drain), kLongestLease);
 }
 
+// An application that nobody has seen start is given the limits for a start of this length.
+constexpr absl::Duration kUnmeasuredStart = absl::Seconds(150);
+
 void FillTimeLimits(const v1::ClusterDescription& description, const SiteTimes& site, v1::DrillSpec* spec) {
   const ApplicationTimes times = PolicyOf(*spec).empties_node ? TimesOfNode(site) : TimesOf(site, spec->resource());
   const TimeLimits limits = LimitsFor(description, times);
@@ -353,7 +356,15 @@ void ApplyDeployDefaults(const v1::ClusterDescription& description, v1::DrillSpe
 }
 
 void FillDefaults(const ClusterView& view, v1::DrillSpec* spec) {
-  FillDefaults(view.description, SiteTimesOf(view), spec);
+  SiteTimes site = SiteTimesOf(view);
+  // A new release has a start deadline of its own. Schedules do not come here, because a guess may not fit their
+  // window.
+  if (PolicyOf(*spec).release != Policy::Release::kNew) {
+    for (auto& [resource, times] : site.applications) {
+      if (times.start == absl::ZeroDuration()) times.start = kUnmeasuredStart;
+    }
+  }
+  FillDefaults(view.description, site, spec);
 }
 
 void FillDefaults(const v1::ClusterDescription& description, const SiteTimes& site, v1::DrillSpec* spec) {

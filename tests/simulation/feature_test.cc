@@ -170,8 +170,15 @@ TEST(FeatureInvariants, AScheduleKeepsToItsWindow) {
   EXPECT_THAT(ViolationsOfCalmRun(setup), Contains(StartsWith("window:")));
 }
 
+TEST(FeatureInvariants, ASlowStartThatNobodyHasMeasuredNeedsNoOption) {
+  SimWorld world({.targets = {"node-01"}, .start_time = absl::Seconds(200)});
+  Editable(&world.coordinator().view())->start_times.clear();
+  world.Run();
+  EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), IsEmpty());
+}
+
 TEST(FeatureInvariants, ANodeGetsTheTimeThatItsStartIsKnownToTake) {
-  const SimSetup setup = {.targets = {"node-01"}, .start_time = absl::Seconds(90)};
+  const SimSetup setup = {.targets = {"node-01"}, .start_time = absl::Seconds(330)};
   EXPECT_THAT(ViolationsOfCalmRun(setup), IsEmpty());
   SimWorld world(setup);
   Editable(&world.coordinator().view())->start_times.clear();

@@ -26,6 +26,7 @@ void AddPrimitive(const std::string& id, const std::string& unit, const std::str
 
 ClusterView SiteThatStopsWithin(const std::string& stop_timeout) {
   ClusterView view = HealthyView();
+  view.start_times["web"] = absl::Seconds(5);
   for (auto& [name, node] : view.nodes) node.report.mutable_cib()->clear_primitives();
   AddPrimitive("web", view.description.resources(0).unit(), stop_timeout, &view);
   return view;

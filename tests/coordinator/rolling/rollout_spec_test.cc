@@ -115,7 +115,7 @@ TEST_P(RolloutSpecRefused, AndSaysWhy) {
 INSTANTIATE_TEST_SUITE_P(
     Each, RolloutSpecRefused,
     testing::ValuesIn(std::vector<BadRollout>{
-        {"nothing", [](v1::DrillSpec* s) { s->clear_rollout(); }, "the rollout does not say what to roll out"},
+        {"nothing", [](v1::DrillSpec* s) { s->clear_rollout(); }, "the rollout does not say what to deploy"},
         {"drill", [](v1::DrillSpec* s) { s->set_scenario(v1::SCENARIO_EVICT); }, "valid only for a rollout"},
         {"no_version", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_version(); }, "name or version is missing"},
         {"no_target", [](v1::DrillSpec* s) { s->mutable_rollout()->clear_target(); }, "identity.archives"},

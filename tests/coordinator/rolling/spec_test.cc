@@ -24,6 +24,20 @@ TEST(Spec, DefaultsAreComplete) {
   EXPECT_EQ(spec.return_policy(), v1::RETURN_POLICY_STAY);
 }
 
+TEST(Spec, AnApplicationThatNobodyHasSeenStartGetsMoreTime) {
+  ClusterView view = HealthyView();
+  const auto step_deadline = [&view] {
+    v1::DrillSpec spec;
+    spec.set_scenario(v1::SCENARIO_EVICT);
+    FillDefaults(view, &spec);
+    EXPECT_TRUE(CheckSpec(view.description, spec).ok()) << CheckSpec(view.description, spec);
+    return FromProto(spec.step_deadline());
+  };
+  EXPECT_EQ(step_deadline(), absl::Minutes(5));
+  view.start_times["web"] = absl::Seconds(8);
+  EXPECT_EQ(step_deadline(), absl::Minutes(1));
+}
+
 TEST(Spec, DefaultsLeaveWhatIsGiven) {
   v1::ClusterDescription description = HealthyView().description;
   description.mutable_resources(0)->set_min_serving(2);
