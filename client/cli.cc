@@ -318,7 +318,7 @@ class CommandLine {
     AddDeployOptions(*Add(app_, "deploy", "Deploy a release to every node, and roll it back if it fails", deploy),
                      &given_, &deploy_);
     const auto back = [this](Session& session, const Arguments& given) { return RunRollback(session, given, deploy_); };
-    AddRollbackOptions(*Add(app_, "rollback", "Go back to the previous release", back), &given_, &deploy_);
+    AddRollbackOptions(*Add(app_, "rollback", "Roll back to the previous release", back), &given_, &deploy_);
     CLI::App* const releases =
         AddAboutCluster(app_, "releases", "Show what runs where, since when, and what came before", RunReleases,
                         "Only this cluster (default: all clusters)");
@@ -451,13 +451,16 @@ class CommandLine {
     AddDescription(apply);
     apply->add_flag("--allow-disruption", given_.allow_disruption,
                     "Also run steps that stop a running instance; the affected node is drained first");
+    AddDurationOption(*apply, "--wait",
+                      "Maximum time to keep trying while it is refused, as it is during another operation or until "
+                      "a new node has joined (default: do not wait)",
+                      [this](absl::Duration time) { given_.wait = time; });
     AddWhy(apply, false);
   }
 
   void AddUndo() {
     CLI::App* const abort =
-        Add(app_, "abort", "Stop a drill, rollout, apply or route change, and return its nodes to service",
-            RunAbort);
+        Add(app_, "abort", "Stop a drill, rollout, apply or route change, and put its nodes back in service", RunAbort);
     abort->add_option("id", given_.id, "The operation's id, as shown by status")->required();
     AddClusterOption(abort);
     AddWhy(abort, true);
@@ -473,7 +476,7 @@ class CommandLine {
 
   void AddNode() {
     CLI::App& node =
-        AddFamily(app_, "node", "Take a node or a redundant load balancer out of service, or return it to service");
+        AddFamily(app_, "node", "Take a node or a redundant load balancer out of service, or put it back in service");
     CLI::App* const out = AddAboutNode(
         node, "out", "Drain a node and stop its cluster services so that you can power it off; undo with 'node back'",
         RunNodeOut);
@@ -483,7 +486,8 @@ class CommandLine {
         ->required();
     AddWait(out);
     AddAboutNode(node, "back",
-                 "Return a node to service after 'node out' or a quarantine, and wait until it is serving", RunNodeBack,
+                 "Put a node back in service after 'node out' or a quarantine, and wait until it is serving",
+                 RunNodeBack,
                  /*needs_why=*/false)
         ->add_flag("--skip-smoke-test,--force", given_.skip_smoke_test,
                    "Return the node without a smoke test, even if it has failed; that needs the right to deploy");
@@ -496,7 +500,7 @@ class CommandLine {
     AddAboutCluster(drill, "list", "List the drills of all clusters", RunDrillList);
     AddShowOptions(AddAboutDrill(drill, "show", "Show a drill's progress, node by node", RunDrillShow));
     AddAboutDrill(drill, "watch", "Follow a drill to its end", RunDrillWatch);
-    AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and return its nodes to service", RunDrillAbort), true);
+    AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and put its nodes back in service", RunDrillAbort), true);
     html_.push_back(AddAboutDrill(drill, "report", "Show how long each step of a drill took, and the client impact",
                                   RunDrillReport));
     CLI::App* const compare = Add(drill, "compare", "Compare a drill with an earlier one", RunDrillCompare);
@@ -580,16 +584,16 @@ class CommandLine {
     AddDurationOption(*drain, "--idle", "Drain until the server has received no request for this long",
                       [times](absl::Duration idle) { *times->mutable_idle() = ToProto(idle); });
 
-    AddAboutNode(route, "restore", "Return a node to service on every load balancer", RunRouteRestore);
+    AddAboutNode(route, "restore", "Put a node back in service on every load balancer", RunRouteRestore);
     AddRouteShift(Add(route, "shift",
-                      "Return drained nodes to service step by step, starting with a small share of traffic",
+                      "Put drained nodes back in service step by step, starting with a small share of traffic",
                       RunRouteShift));
   }
 
   void AddRouteShift(CLI::App* shift) {
     shift
         ->add_option("nodes", given_.nodes,
-                     "The nodes to return to service; they must have been drained with 'route drain'")
+                     "The nodes to put back in service; they must have been drained with 'route drain'")
         ->required();
     AddClusterOption(shift);
     shift
@@ -630,7 +634,7 @@ class CommandLine {
   }
 
   void AddRollout() {
-    CLI::App& rollout = AddFamily(app_, "rollout", "Deploy an archive to every node, one node at a time");
+    CLI::App& rollout = AddFamily(app_, "rollout", "Deploy a release, restart or patch, one node at a time");
     AddRolloutStart(AddAboutCluster(
         rollout, "plan", "Show the order in which nodes would be updated, without changing anything", RunRolloutPlan));
     CLI::App* const start = AddAboutCluster(rollout, "start", "Start a rollout and follow it", RunRolloutStart);
@@ -645,7 +649,7 @@ class CommandLine {
     html_.push_back(
         AddAboutRollout(rollout, "report", "Show how long each step took, and what clients got", RunDrillReport));
     AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
-    AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new archive keep it", RunAbort,
+    AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new release keep it", RunAbort,
                            DefaultRollout::kNewestOfCluster),
            true);
     AddWhy(AddAboutRollout(rollout, "pause", "Pause a rollout before it starts on the next node", RunRolloutPause,
@@ -655,8 +659,7 @@ class CommandLine {
                            DefaultRollout::kNewestOfCluster),
            false);
     CLI::App* const back = AddAboutRollout(
-        rollout, "rollback",
-        "Restore the archives and configurations that each node had before a rollout, even if no node is serving",
+        rollout, "rollback", "Roll back to the release that each node had before a rollout, even if no node is serving",
         RunRolloutRollback, DefaultRollout::kDeploymentInEffect);
     back->add_flag("--force", given_.force, "Roll back even a version that was pushed with --cannot-go-back");
     AddWhy(back, false);
@@ -672,15 +675,20 @@ class CommandLine {
   }
 
   void AddBackup() {
-    CLI::App* const backup = Add(app_, "backup", "Back up the journal of a running coordinator", RunBackup);
-    backup->add_option("file", given_.file, "The file to write; must not exist yet")->required();
-    CLI::App* const restore = AddLocal(
-        app_, "restore-backup",
-        "Replace the coordinator's journal with a backup; stop the coordinator first, and run this on its host",
-        [this](Session&, const Arguments&) {
-          return RunRestoreBackup(console_, CoordinatorProgram(), given_.file, given_.state);
-        });
-    restore->add_option("file", given_.file, "A file written by jettyfleet backup")->required();
+    CLI::App* const backup = Add(app_, "backup", "Back up a running coordinator", RunBackup);
+    backup
+        ->add_option("file", given_.file, "The file for the journal, which must not exist yet; with --all, a directory")
+        ->required();
+    backup->add_flag("--all", given_.is_full_backup,
+                     "Save the archives, settings and certificates too; run this as root on the coordinator's host. "
+                     "The directory keeps the newest 30 backups");
+    CLI::App* const restore =
+        AddLocal(app_, "restore-backup",
+                 "Restore the coordinator from a backup; stop the coordinator first, and run this on its host",
+                 [this](Session&, const Arguments&) {
+                   return RunRestoreBackup(console_, CoordinatorProgram(), given_.file, given_.state);
+                 });
+    restore->add_option("file", given_.file, "A file or directory written by jettyfleet backup")->required();
     restore->add_option("--state", given_.state, "The coordinator's state directory (default: from its settings)");
   }
 

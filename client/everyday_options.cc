@@ -61,7 +61,7 @@ void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* 
 void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
   AddClusterArgument(command, &arguments->cluster);
   command.add_option("--to", deploy->to,
-                     "The version or checksum to go back to (default: the one before the latest deployment)");
+                     "The version or checksum to roll back to (default: the one before the latest deployment)");
   command.add_option("--resource", arguments->resource, "The resource; optional if only one has deployments");
   command.add_flag("--force", arguments->force, "Roll back even a version that was pushed with --cannot-go-back");
   command.add_option("--why", arguments->why, "The reason, for the journal");

@@ -77,7 +77,7 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
   AddChoiceOption(start, "--return",
                   "Whether an instance that moved to a spare node must move back when its original node returns to "
                   "service. stay: the instance may remain on the spare node; require: the original node must run an "
-                  "instance again (default: require for rollouts that change an archive, otherwise stay)",
+                  "instance again (default: require for deployments, otherwise stay)",
                   returns, [spec](auto policy) { spec->set_return_policy(policy); });
 }
 
@@ -199,7 +199,7 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
           ->allow_extra_args(false);  // what follows may be the cluster
   CLI::Option* const restart = command.add_flag_callback(
       "--restart", [rollout] { rollout->set_restart_only(true); },
-      "Restart the instances one by one, without changing an archive");
+      "Restart the instances one by one, without deploying a release");
   CLI::Option* const task = command.add_option_function<std::string>(
       "--task", [rollout](const std::string& name) { SetTask(name, rollout); },
       "Task from /etc/jettyfleet/tasks.d, such as os-update, to run on each node while its cluster services are "
@@ -241,8 +241,8 @@ void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
-          "Maximum number of clusters to process in parallel (default 10). --max-failed also limits this: running "
-          "and failed clusters together never exceed --max-failed")
+          "Maximum number of clusters to process in parallel (default 10). Running and failed clusters together "
+          "never exceed --max-failed, so clusters go one by one unless you raise that too")
       ->check(CLI::Range(1, 1000));
   command
       .add_option_function<uint32_t>(
@@ -311,7 +311,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(command, "--on-failure",
-                  "What to do if the rollout fails. rollback: restore the previous archive on all changed nodes "
+                  "What to do if the rollout fails. rollback: roll back all changed nodes "
                   "(default); pause: keep the changes until `rollout resume` or `rollout rollback`; stop: keep the "
                   "changes and end the rollout (default with --task)",
                   ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
@@ -334,7 +334,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
   command
       .add_flag_callback(
           "--despite-alerts", [spec] { spec->set_despite_alerts(true); },
-          "Roll out even if an alert in alerts.none_of is firing or Prometheus is unreachable, for example to deploy a "
+          "Deploy even if an alert in alerts.none_of is firing or Prometheus is unreachable, for example to deploy a "
           "fix; needs --why. A new alert in alerts.stop_on still stops the rollout")
       ->group("When to stop");
 }

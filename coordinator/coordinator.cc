@@ -89,7 +89,7 @@ constexpr absl::Duration kClockNews = absl::Seconds(1);
 // For all recipients together: 32 at most, and 20 s for each.
 constexpr absl::Duration kLongestNotice = absl::Minutes(12);
 
-constexpr char kHowToGive[] = "; on its host, as root, run: jettyfleet-coordinator give-files-to jettyfleet";
+constexpr char kHowToGive[] = "; on its host, as root, run: systemctl reload jettyfleet-coordinator";
 
 // Where the certificate lies that connections are shown.
 std::string ServedIn(const CoordinatorSettings& settings) { return absl::StrCat(settings.state, "/tls"); }
@@ -410,7 +410,8 @@ class Parts final : public Coordinator {
     if (renewal_.has_value() && !deny_list_.Check(renewal_->material().info.serial).ok()) {
       troubles.push_back(
           "own certificate is on the deny list, but agents and clients do not check that list and still trust the "
-          "certificate. If the private key is compromised, follow \"Replace the authority\" in the manual (access.md). "
+          "certificate. If the private key is compromised, follow \"Replace the authority\" in the manual "
+          "(reference/access.md). "
           "Otherwise, remove the certificate from the deny list");
     }
     if (page_port_ != nullptr) look("page: ", page_port_->problem(clock_.WallNow()));

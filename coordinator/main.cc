@@ -7,10 +7,13 @@
 #include <csignal>
 #include <cstdint>
 #include <ctime>
+#include <filesystem>
 #include <iostream>
 #include <string>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "common/archive/archive_name.h"
 #include "common/clock.h"
 #include "common/grpc_start.h"
@@ -20,6 +23,7 @@
 #include "common/tls/tls_files.h"
 #include "common/upgrade.h"
 #include "common/version.h"
+#include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/restore_backup.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/host_history.h"
@@ -32,6 +36,7 @@ using namespace jettyfleet;
 constexpr char kOwnUnit[] = "jettyfleet-coordinator.service";
 // Its own, so that it can be of another user than the agent's.
 constexpr char kOwnPki[] = "/etc/jettyfleet/coordinator";
+constexpr char kSettingsDirectory[] = "/etc/jettyfleet";
 
 static_assert(kMaxKeepDays == kLongestKeepDays && kMaxKeepOperations == kMostKeptOperations);
 
@@ -73,6 +78,31 @@ int IsSetUp(const CoordinatorSettings& settings) {
   return Fail(absl::StrCat("not started: there is no certificate in ", settings.pki,
                            "; create one with 'jettyfleet pki issue --role coordinator --out ", settings.pki,
                            "', then run 'systemctl start jettyfleet-coordinator'"));
+}
+
+// A host that is also a node has the agent's files in the same directory, and they must not reach another host.
+int AddFilesToBackup(const std::string& unfinished, const CoordinatorSettings& settings, const std::string& config) {
+  BackupSources sources = {settings.state, {kSettingsDirectory}, {}};
+  for (const std::string& path :
+       {config, settings.pki, settings.deny_list, settings.access, settings.page.certificate, settings.page.key}) {
+    if (!absl::StartsWith(path, absl::StrCat(kSettingsDirectory, "/"))) sources.settings.push_back(path);
+  }
+  for (const char* const name : {"/agent.conf", "/pki", "/tasks.d"}) {
+    const std::string path = absl::StrCat(kSettingsDirectory, name);
+    if (path != settings.pki) sources.excluded_settings.push_back(path);
+  }
+  const absl::Status saved = CompleteBackup(unfinished, sources, absl::Now(), std::cout);
+  if (!saved.ok()) std::cerr << saved.message() << std::endl;
+  return saved.ok() ? 0 : 1;
+}
+
+// Replaces `backup` with the full backup that it stands for, and restores its settings.
+absl::Status RestoreSettingsOf(std::string* backup) {
+  if (absl::Status stopped = CheckUnitStopped(kOwnUnit); !stopped.ok()) return stopped;
+  const absl::StatusOr<std::string> found = FindFullBackup(*backup);
+  if (!found.ok()) return found.status();
+  *backup = *found;
+  return RestoreSettings(*backup, std::cout);
 }
 
 }  // namespace
@@ -121,9 +151,12 @@ int main(int argc, char** argv) {
   app.add_flag("--insecure", settings.insecure, "No TLS for clients; loopback only, and agents cannot connect");
   app.add_flag("--debug", debug, "Log debug messages");
   std::string backup;
-  CLI::App* const restore = app.add_subcommand("restore-backup", "Replace the journal with a backup, and exit");
+  CLI::App* const restore = app.add_subcommand("restore-backup", "Restore a backup, and exit");
   restore->fallthrough();
-  restore->add_option("file", backup, "File made by 'jettyfleet backup'")->required();
+  restore->add_option("file", backup, "File or directory made by 'jettyfleet backup'")->required();
+  CLI::App* const complete = app.add_subcommand("complete-backup", "Add the archives and settings to a backup");
+  complete->fallthrough()->group("");
+  complete->add_option("directory", backup)->required();
   // Of our own unit only.
   const CLI::App* const is_set_up =
       app.add_subcommand("is-set-up", "Exit with 0 if the coordinator has the certificate it needs to start")
@@ -147,9 +180,22 @@ int main(int argc, char** argv) {
     }
     return 0;
   }
+  if (complete->parsed()) return AddFilesToBackup(backup, settings, app.get_config_ptr()->as<std::string>());
   if (restore->parsed()) {
-    return RunRestoreCommand({backup, settings.state, [] { return CheckUnitStopped(kOwnUnit); }}, SystemClock(),
-                             std::cout, std::cerr);
+    RestoreCommand command = {backup, "", [] { return CheckUnitStopped(kOwnUnit); },
+                              absl::StrCat(kSettingsDirectory, "/authority")};
+    std::error_code unreadable;
+    command.is_full = std::filesystem::is_directory(backup, unreadable);
+    if (command.is_full) {
+      if (const absl::Status restored = RestoreSettingsOf(&command.backup); !restored.ok()) {
+        std::cerr << "jettyfleet: " << restored.message() << std::endl;
+        return 1;
+      }
+      // The restored settings may name another state directory.
+      CLI11_PARSE(app, argc, argv);
+    }
+    command.state_directory = settings.state;
+    return RunRestoreCommand(command, SystemClock(), std::cout, std::cerr);
   }
 
   // Every thread inherits the mask; main waits for the signals.

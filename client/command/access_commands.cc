@@ -28,7 +28,7 @@ constexpr std::size_t kMaxAuthorityBytes = 64 << 10;
 constexpr char kCannotBeDenied[] =
     "agents and clients have no deny list, so they accept the certificate until it expires. If its key is stolen, "
     "follow "
-    "\"Replace the authority\" in the manual (/usr/share/doc/jettyfleet/access.md)";
+    "\"Replace the authority\" in the manual (/usr/share/doc/jettyfleet/reference/access.md)";
 
 absl::StatusOr<std::shared_ptr<grpc::Channel>> ChannelOfAuthority(const std::string& directory,
                                                                   const std::string& coordinator) {

@@ -97,6 +97,7 @@ struct Arguments {
   absl::Duration out_for;
   bool skip_smoke_test = false;
   bool force = false;
+  bool is_full_backup = false;
   bool detach = false;
   bool dry_run = false;
   bool with_seconds = false;

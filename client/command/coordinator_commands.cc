@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
+#include <filesystem>
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,7 @@
 #include "common/file.h"
 #include "common/render/fleet_views.h"
 #include "common/render/text.h"
+#include "common/run_command.h"
 #include "common/sha256.h"
 #include "common/unique_fd.h"
 #include "proto/backup.pb.h"
@@ -101,10 +103,7 @@ ExitCode Tell(const Session& session, const v1::Takeover& takeover) {
   return passed ? kExitYes : kExitNo;
 }
 
-}  // namespace
-
-ExitCode RunBackup(Session& session, const Arguments& arguments) {
-  const std::string& file = arguments.file;
+ExitCode DownloadJournal(Session& session, const std::string& file, v1::BackupSummary& summary) {
   const Console& console = session.console();
   InterruptWatch interrupts;
   BackupDownload target(file);
@@ -115,7 +114,6 @@ ExitCode RunBackup(Session& session, const Arguments& arguments) {
   interrupts.OnInterrupt([&context] { context->TryCancel(); });
   const auto stream = stub->Backup(context.get(), v1::BackupRequest());
   v1::BackupPart part;
-  v1::BackupSummary summary;
   bool whole = false;
   absl::Status written;
   while (written.ok() && stream->Read(&part)) {
@@ -137,9 +135,49 @@ ExitCode RunBackup(Session& session, const Arguments& arguments) {
   if (!ended.ok()) return session.Fail(ended);
   if (!whole) return FailWith(console, file + ": the transfer is incomplete; repeat the backup", kExitNo);
   if (const absl::Status kept = target.Keep(summary); !kept.ok()) return FailWith(console, kept.message(), kExitNo);
-  return session.PrintLine(
-      summary, absl::StrCat(file, ": saved the journal up to record ", summary.last_sequence(), ", as of ",
-                            DateTimeText(summary.at()), ", ", Count(summary.size_bytes(), "byte"), ", verified"));
+  return kExitYes;
+}
+
+std::string JournalText(const v1::BackupSummary& summary) {
+  return absl::StrCat("journal up to record ", summary.last_sequence(), ", as of ", DateTimeText(summary.at()), ", ",
+                      Count(summary.size_bytes(), "byte"), ", verified");
+}
+
+ExitCode FailWithoutCoordinator(const Console& console, const std::string& program) {
+  return FailUsage(console, absl::StrCat(program, ": ", std::strerror(errno),
+                                         ": run this command on the host where the coordinator is installed"));
+}
+
+ExitCode FillBackup(Session& session, const std::string& unfinished) {
+  constexpr absl::Duration kLongestCopy = absl::Hours(12);
+  v1::BackupSummary summary;
+  if (const ExitCode got = DownloadJournal(session, unfinished + "/journal.db", summary); got != kExitYes) return got;
+  const CommandOutput rest = RunCommand({CoordinatorProgram(), "complete-backup", "--", unfinished}, kLongestCopy);
+  if (!rest.status.ok()) return FailWith(session.console(), rest.status.message(), kExitNo);
+  if (rest.exit_code != 0) return FailWith(session.console(), rest.err.substr(0, rest.err.find('\n')), kExitNo);
+  return session.Print(summary, absl::StrCat(rest.out, "  ", JournalText(summary), "\n"));
+}
+
+ExitCode RunFullBackup(Session& session, const std::string& directory) {
+  const std::string program = CoordinatorProgram();
+  if (access(program.c_str(), X_OK) != 0) return FailWithoutCoordinator(session.console(), program);
+  const std::string unfinished = absl::StrCat(directory, "/unfinished-", RandomUuid());
+  if (const absl::Status made = MakeDirectory(unfinished); !made.ok()) {
+    return FailUsage(session.console(), made.message());
+  }
+  const ExitCode result = FillBackup(session, unfinished);
+  std::error_code ignored;
+  std::filesystem::remove_all(unfinished, ignored);
+  return result;
+}
+
+}  // namespace
+
+ExitCode RunBackup(Session& session, const Arguments& arguments) {
+  if (arguments.is_full_backup) return RunFullBackup(session, arguments.file);
+  v1::BackupSummary summary;
+  if (const ExitCode got = DownloadJournal(session, arguments.file, summary); got != kExitYes) return got;
+  return session.PrintLine(summary, absl::StrCat(arguments.file, ": saved the ", JournalText(summary)));
 }
 
 std::string CoordinatorProgram() {
@@ -152,10 +190,7 @@ std::string CoordinatorProgram() {
 
 ExitCode RunRestoreBackup(const Console& console, const std::string& program, const std::string& file,
                           const std::string& state_directory) {
-  if (access(program.c_str(), X_OK) != 0) {
-    return FailUsage(console, absl::StrCat(program, ": ", std::strerror(errno),
-                                           ": run this command on the host where the coordinator is installed"));
-  }
+  if (access(program.c_str(), X_OK) != 0) return FailWithoutCoordinator(console, program);
   std::vector<std::string> arguments = {program};
   if (!state_directory.empty()) arguments.push_back(absl::StrCat("--state=", state_directory));
   // A file whose name begins with a dash is no option.

@@ -99,7 +99,7 @@ ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments) 
   }
   for (const std::string& line : found.left_out()) console.out << "left out: " << Harmless(line) << "\n";
   if (!to_describe.empty()) {
-    console.out << "to roll out any of these directories, add their entries to the resource in the description:\n"
+    console.out << "to deploy any of these directories, add their entries to the resource in the description:\n"
                 << kIndent << "configuration:\n"
                 << to_describe;
   }

@@ -39,7 +39,7 @@ bool ReportFailedSmokeTest(Session& session, const v1::ClusterStatus& cluster, c
     for (const std::string& line : quarantine.output()) session.console().err << "  " << Harmless(line) << "\n";
     PrintError(session.console(), absl::StrCat(quarantine.resource(), " on ", node,
                                                quarantine.has_clients() ? " still receives client traffic, although "
-                                                                        : " stays out of rotation, because ",
+                                                                        : " stays out of service, because ",
                                                quarantine.problem(),
                                                quarantine.has_new_release() && !quarantine.next_command().empty()
                                                    ? absl::StrCat("; run '", quarantine.next_command(), "'")

@@ -229,7 +229,7 @@ ExitCode ReissueAll(const Console& console, const Arguments& arguments, const st
     }
   }
   console.out << "Install the new certificates in the order given under \"Replace the authority\" in the manual "
-                 "(access.md): otherwise the agents and the coordinator will reject each other."
+                 "(reference/access.md): otherwise the agents and the coordinator will reject each other."
               << std::endl;
   return kExitYes;
 }

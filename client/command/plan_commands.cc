@@ -2,6 +2,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/statusor.h"
+#include "absl/time/clock.h"
 #include "absl/time/time.h"
 #include "client/command/commands.h"
 #include "client/command/config_folder.h"
@@ -21,6 +22,7 @@ namespace {
 
 // The cluster's tools take their time; each step has a deadline of its own at the coordinator.
 constexpr absl::Duration kUsualApply = absl::Minutes(30);
+constexpr absl::Duration kApplyRetryPause = absl::Seconds(5);
 // The nodes are asked anew, and every step is tried on a copy of the CIB.
 constexpr absl::Duration kUsualPlan = absl::Minutes(2);
 // Each undo has a deadline of its own at the coordinator.
@@ -108,11 +110,23 @@ ExitCode RunApply(Session& session, const Arguments& arguments) {
   if (read != kExitYes) return read;
   request.set_allow_disruption(arguments.allow_disruption);
   bool failed = false;
-  const grpc::Status status = session.Read(&FleetStub::Apply, request, kUsualApply, [&](const auto& progress) {
+  const auto print = [&](const auto& progress) {
     failed = failed || progress.state() == v1::ApplyProgress::STATE_FAILED;
     console.out << (session.json() ? ToJsonLine(progress) : RenderApplyProgress(progress, console.colour))
                 << std::flush;
-  });
+  };
+  const absl::Time end = absl::Now() + arguments.wait;
+  grpc::Status status = session.Read(&FleetStub::Apply, request, kUsualApply, print);
+  std::string announced;
+  while (status.error_code() == grpc::FAILED_PRECONDITION && absl::Now() + kApplyRetryPause < end) {
+    if (std::exchange(announced, status.error_message()) != status.error_message()) {
+      PrintError(console, absl::StrCat("waiting: ", announced));
+    }
+    absl::SleepFor(kApplyRetryPause);
+    failed = false;
+    request.set_request_id(RandomUuid());
+    status = session.Read(&FleetStub::Apply, request, kUsualApply, print);
+  }
   if (!status.ok()) return session.FailMutation(status, "jettyfleet verify");
   return failed ? kExitNo : kExitYes;
 }

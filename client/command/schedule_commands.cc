@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -19,18 +20,33 @@ constexpr absl::Duration kTelling = absl::Minutes(12);
 
 }  // namespace
 
-ExitCode RunScheduleList(Session& session, const Arguments& arguments) {
+namespace {
+
+grpc::Status ReadSchedules(Session& session, const Arguments& arguments, v1::ListSchedulesResponse& all) {
   auto request = RequestOf<v1::ListSchedulesRequest>(arguments);
-  v1::ListSchedulesResponse all;
+  all.Clear();
   do {
     v1::ListSchedulesResponse page;
     const grpc::Status status = session.Call(&ScheduleStub::ListSchedules, request, &page);
-    if (!status.ok()) return session.Fail(status);
+    if (!status.ok()) return status;
     request.set_after(page.next());
     all.MergeFrom(page);
   } while (!request.after().empty());
   all.clear_next();
-  return session.Print(all, RenderSchedules);
+  return grpc::Status::OK;
+}
+
+}  // namespace
+
+ExitCode RunScheduleList(Session& session, const Arguments& arguments) {
+  constexpr absl::Duration kTimeToCalculateWindows = absl::Milliseconds(500);
+  v1::ListSchedulesResponse all;
+  grpc::Status status = ReadSchedules(session, arguments, all);
+  if (status.ok() && absl::c_any_of(all.schedules(), [](const auto& schedule) { return schedule.next().empty(); })) {
+    absl::SleepFor(kTimeToCalculateWindows);
+    status = ReadSchedules(session, arguments, all);
+  }
+  return status.ok() ? session.Print(all, RenderSchedules) : session.Fail(status);
 }
 
 ExitCode RunScheduleHistory(Session& session, const Arguments& arguments) {
@@ -47,7 +63,10 @@ ExitCode RunSchedulePause(Session& session, const Arguments& arguments) {
     *request.mutable_until() = ToProto(*until);
   }
   return session.Change(&ScheduleStub::PauseSchedules, request, kUsual, "jettyfleet schedule list",
-                        [](const auto&) { return kExitYes; });
+                        [&session](const auto&) {
+                          if (!session.json()) session.console().out << "paused" << std::endl;
+                          return kExitYes;
+                        });
 }
 
 ExitCode RunScheduleResume(Session& session, const Arguments& arguments) {

@@ -47,7 +47,7 @@ absl::Status WriteJunitFile(const std::string& path, const std::string& text) {
 v1::NextStep StepAtCanaryPause(const std::string& cluster) {
   v1::NextStep step;
   step.set_command(absl::StrCat("jettyfleet deploy --continue ", cluster));
-  step.set_effect(absl::StrCat("updates the other nodes; 'jettyfleet rollback ", cluster, "' goes back instead"));
+  step.set_effect(absl::StrCat("updates the other nodes; 'jettyfleet rollback ", cluster, "' rolls back instead"));
   return step;
 }
 

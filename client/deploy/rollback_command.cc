@@ -43,7 +43,7 @@ ExitCode ChooseResource(DeploymentRun& run, const std::string& wanted) {
   if (!wanted.empty() || releases.size() == 1) run.SetResource(wanted.empty() ? releases[0].resource() : wanted);
   if (run.release() != nullptr) return kExitYes;
   return run.Refuse(Refusal(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK,
-                            absl::StrCat("there is nothing to go back to: jettyfleet has not deployed to ", wanted,
+                            absl::StrCat("there is nothing to roll back to: jettyfleet has not deployed to ", wanted,
                                          wanted.empty() ? "" : " of ", "cluster ", run.cluster().cluster())));
 }
 
@@ -197,7 +197,7 @@ ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployA
   // A repeated command must not go back a second time.
   if (undoes && has_gone_back) {
     return run.Refuse(Refusal(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK,
-                              "the latest deployment has already been rolled back; to go back further, name a "
+                              "the latest deployment has already been rolled back; to roll back further, name a "
                               "version or checksum from 'jettyfleet rollout history' with --to"));
   }
 

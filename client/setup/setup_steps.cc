@@ -91,7 +91,7 @@ std::vector<SetupStep> CoordinatorSteps(const SetupSite& site) {
       "if ! $0test -e /etc/jettyfleet/authority/ca-key.pem; then\n"
       "  if $0test -e /etc/jettyfleet/coordinator/cert.pem || $0test -e /etc/jettyfleet/pki/cert.pem; then\n"
       "    echo 'this host has a certificate, but its CA is not in /etc/jettyfleet/authority; put it there, or add "
-      "hosts by hand (install.md)'; exit 1\n"
+      "hosts by hand (reference/install.md)'; exit 1\n"
       "  fi\n"
       "  $1 init --fleet $2\n"
       "fi",

@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "common/file.h"
 #include "common/proto_time.h"
+#include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/snapshot_copy.h"
 #include "coordinator/journal/history_gap.h"
 #include "coordinator/journal/records.h"
@@ -54,6 +55,7 @@ absl::Status CannotTell(const std::string& unit, int error) {
                                              std::strerror(-error), ": run this as root on the coordinator's host"));
 }
 
+constexpr char kRevokedNote[] = "denied/told";
 constexpr char kWho[] = "jettyfleet restore-backup";
 constexpr char kWhy[] = "the journal was restored from a backup that was made while this operation was running";
 
@@ -132,8 +134,18 @@ absl::Status RaiseEpoch(SqliteJournal& journal, uint64_t replaced) {
   return journal.fleet_store().RaiseEpoch(replaced).status();
 }
 
+absl::Status AddRevocations(const Serials& revoked, NoteStore& notes) {
+  if (revoked.empty()) return absl::OkStatus();
+  const auto stored = notes.Get(kRevokedNote);
+  if (!stored.ok()) return stored.status();
+  absl::StatusOr<Serials> serials = ParseDenyList(stored->value_or(""));
+  if (!serials.ok()) return serials.status();
+  serials->insert(revoked.begin(), revoked.end());
+  return notes.Put(kRevokedNote, absl::StrJoin(*serials, "\n"));
+}
+
 // Brings the copy up to this version's format and to this moment.
-absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, const Clock& clock,
+absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, const Clock& clock, const Serials& revoked,
                      RestoredBackup* restored) {
   absl::StatusOr<std::unique_ptr<SqliteJournal>> journal = SqliteJournal::Open(directory, clock);
   if (!journal.ok()) return journal.status();
@@ -144,6 +156,7 @@ absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, cons
   for (const v1::JournalRecord& end : *ends) restored->ended.push_back(end.operation_id());
   if (absl::Status appended = (*journal)->Append(&*ends, RecordUse::kOrdinary); !appended.ok()) return appended;
   if (absl::Status raised = RaiseEpoch(**journal, replaced_epoch); !raised.ok()) return raised;
+  if (absl::Status added = AddRevocations(revoked, (*journal)->note_store()); !added.ok()) return added;
   return (*journal)->database().Execute("PRAGMA wal_checkpoint(TRUNCATE)");
 }
 
@@ -256,7 +269,7 @@ absl::Status CheckUnitStopped(const std::string& unit) {
 }
 
 absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const std::string& state_directory,
-                                             const Clock& clock) {
+                                             const Clock& clock, const Serials& revoked) {
   if (absl::Status good = CheckPlaces(backup, state_directory); !good.ok()) return good;
   const absl::StatusOr<std::unique_ptr<OldJournal>> old = OldJournal::Hold(state_directory);
   if (!old.ok()) return old.status();
@@ -267,7 +280,8 @@ absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const st
   if (!facts.ok()) return facts.status();
   RestoredBackup restored;
   restored.last_sequence = static_cast<uint64_t>(facts->last_sequence);
-  if (absl::Status prepared = Prepare(staging.directory(), (*old)->epoch(), clock, &restored); !prepared.ok()) {
+  if (absl::Status prepared = Prepare(staging.directory(), (*old)->epoch(), clock, revoked, &restored);
+      !prepared.ok()) {
     return prepared;
   }
   if (absl::Status given = GiveToOwner(staging.file(), state_directory); !given.ok()) return given;
@@ -282,7 +296,10 @@ int RunRestoreCommand(const RestoreCommand& command, const Clock& clock, std::os
     err << "jettyfleet: " << stopped.message() << std::endl;
     return 1;
   }
-  const absl::StatusOr<RestoredBackup> restored = RestoreBackup(command.backup, command.state_directory, clock);
+  const std::string journal = command.is_full ? absl::StrCat(command.backup, "/", kDatabaseFileName) : command.backup;
+  const absl::StatusOr<Serials> revoked = ReadDenyList(command.authority + "/denied");
+  const absl::StatusOr<RestoredBackup> restored =
+      RestoreBackup(journal, command.state_directory, clock, revoked.value_or(Serials()));
   if (!restored.ok()) {
     err << "jettyfleet: " << restored.status().message() << std::endl;
     return 1;
@@ -293,6 +310,17 @@ int RunRestoreCommand(const RestoreCommand& command, const Clock& clock, std::os
   if (!restored->ended.empty()) {
     out << "  operations that were running when the backup was made will not be resumed: "
         << absl::StrJoin(restored->ended, ", ") << "\n";
+  }
+  if (command.is_full) {
+    if (const absl::Status copied = RestoreArchives(command.backup, command.state_directory, out); !copied.ok()) {
+      err << "jettyfleet: the archives were not restored: " << copied.message() << "; repeat the command" << std::endl;
+      return 1;
+    }
+  }
+  const bool has_no_revocations = absl::IsNotFound(revoked.status()) && VersionOf(command.authority + "/ca.pem").there;
+  if (!revoked.ok() && !has_no_revocations) {
+    out << "  the CA's revocations cannot be read here; once the coordinator runs, send them with 'jettyfleet pki "
+           "deny'\n";
   }
   out << "  next: systemctl start jettyfleet-coordinator\n"
          "  then: jettyfleet restore CLUSTER, to bring back any nodes that were out of service when the backup was "

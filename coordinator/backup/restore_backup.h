@@ -15,6 +15,7 @@
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
 #include "common/clock.h"
+#include "common/tls/deny_list.h"
 #include "coordinator/journal/sqlite_database.h"
 
 namespace jettyfleet {
@@ -67,16 +68,20 @@ struct RestoredBackup {
 // InspectJournalFile, FailedPrecondition also when a coordinator uses the journal; NotFound, PermissionDenied,
 // ResourceExhausted and Unavailable are the system's.
 absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const std::string& state_directory,
-                                             const Clock& clock);
+                                             const Clock& clock, const Serials& revoked = {});
 
 struct RestoreCommand {
   std::string backup;
   std::string state_directory;
   // OK: the coordinator's unit does not run.
   std::function<absl::Status()> unit_stopped;
+  // This is the CA's directory, whose revocations may be newer than the backup. It need not exist.
+  std::string authority = {};
+  // `backup` is the directory of a full backup, and not only a journal.
+  bool is_full = false;
 };
 
-// The program's exit status: 0 done, 1 not, and nothing was changed. What was done goes to `out`, an error as one line
+// The program's exit status: 0 done, 1 not. What was done goes to `out`, an error as one line
 // to `err`.
 int RunRestoreCommand(const RestoreCommand& command, const Clock& clock, std::ostream& out, std::ostream& err);
 

@@ -47,6 +47,7 @@ Summary:    Coordinator for Jetty on Pacemaker clusters
 Group:      System Environment/Daemons
 Provides:   %{jettyfleet_bundled_coordinator}
 Requires:   systemd
+Requires:   tar
 Requires:   tzdata
 Recommends: jettyfleet
 Recommends: python3

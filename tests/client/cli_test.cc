@@ -364,6 +364,17 @@ TEST_F(CliTest, ApplySendsWhatTheFileSays) {
   EXPECT_EQ(Ask({"apply", "-f", file}).code, 1);
 }
 
+TEST_F(CliTest, ApplyTriesAgainOnlyIfItMayWait) {
+  const std::string file = Write("good.yaml", kGoodYaml);
+  service().apply_refusals = 2;
+  EXPECT_EQ(Ask({"apply", "-f", file}).code, 4);
+  const Outcome waited = Ask({"apply", "-f", file, "--wait", "1m"});
+  EXPECT_EQ(waited.code, 0) << waited.err;
+  EXPECT_THAT(waited.err, HasSubstr("waiting: node-04 is not a member yet"));
+  service().apply_refusals = 100;
+  EXPECT_EQ(Ask({"apply", "-f", file, "--wait", "1s"}).code, 4);
+}
+
 TEST_F(CliTest, TheStoredDescriptionNeedsNoFile) {
   service().described.mutable_description()->set_cluster("blue");
   EXPECT_EQ(Ask({"plan", "--stored", "blue"}).code, 0);

@@ -52,6 +52,8 @@ class FakeFleetService final : public v1::FleetService::Service {
   v1::ResumeOperationRequest resumed;
   v1::AbortOperationRequest aborted;
   v1::ApplyRequest applied;
+  // Apply is refused this many times before it answers with `status`.
+  int apply_refusals = 0;
   v1::DescribeRequest describe_request;
   v1::RestoreRequest restored;
   v1::GetOperationRequest got;
@@ -171,6 +173,7 @@ class FakeFleetService final : public v1::FleetService::Service {
   grpc::Status Apply(grpc::ServerContext*, const v1::ApplyRequest* request,
                      grpc::ServerWriter<v1::ApplyProgress>* writer) override {
     applied = *request;
+    if (apply_refusals-- > 0) return {grpc::FAILED_PRECONDITION, "node-04 is not a member yet"};
     for (const v1::ApplyProgress& progress : apply_progress) writer->Write(progress);
     return status;
   }

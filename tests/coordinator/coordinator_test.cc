@@ -363,7 +363,8 @@ TEST_F(CoordinatorTest, ACertificateThatItCannotUseIsTold) {
   };
   EXPECT_THAT(troubles(), testing::IsEmpty());
   Await([&] { return !troubles().empty(); }, 60);
-  EXPECT_THAT(troubles(), ElementsAre(AllOf(HasSubstr("new certificate was not loaded"), HasSubstr("give-files-to"))));
+  EXPECT_THAT(troubles(),
+              ElementsAre(AllOf(HasSubstr("new certificate was not loaded"), HasSubstr("systemctl reload"))));
   Write("key.pem", next.key_pem);
   Await([&] { return troubles().empty(); }, 60);
 }

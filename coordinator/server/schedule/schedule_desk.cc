@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/description/validate.h"
@@ -249,6 +250,10 @@ void ScheduleDesk::List(const v1::ListSchedulesRequest& request, v1::ListSchedul
     }
   }
   response->clear_next();
+  // The client asks again if a schedule was applied so recently that its times are not known.
+  if (absl::c_any_of(response->schedules(), [](const auto& schedule) { return schedule.next().empty(); })) {
+    KeepTimetable();
+  }
 }
 
 void ScheduleDesk::Openings(const std::string& name, const std::string& schedule,

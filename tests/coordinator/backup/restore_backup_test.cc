@@ -59,6 +59,13 @@ class RestoreBackupTest : public testing::Test {
   std::string uuid_;
 };
 
+TEST_F(RestoreBackupTest, CertificatesThatWereRevokedAfterTheBackupStayRevoked) {
+  ASSERT_TRUE(JournalIn(state_)->note_store().Put("denied/told", "1a").ok());
+  Backup();
+  ASSERT_TRUE(RestoreBackup(backup_, state_, clock_, *ParseDenyList("2b")).ok());
+  EXPECT_EQ(*ParseDenyList(JournalIn(state_)->note_store().Get("denied/told")->value()), *ParseDenyList("1a\n2b"));
+}
+
 TEST_F(RestoreBackupTest, TheBackupIsTheJournalAndTheOldOneIsKept) {
   Backup();
   Append("three");
@@ -244,6 +251,8 @@ TEST_F(RestoreBackupTest, TheCommand) {
   EXPECT_EQ(err.str(), "jettyfleet: it is active: stop it\n");
   EXPECT_FALSE(std::filesystem::exists(state_ + "/" + kKept));
   command.unit_stopped = [] { return absl::OkStatus(); };
+  command.authority = directory_.path();
+  std::ofstream(directory_ / "ca.pem") << "a CA that has revoked nothing";
   EXPECT_EQ(RunRestoreCommand(command, clock_, out, err), 0);
   EXPECT_EQ(out.str(), "the journal in " + state_ + " was restored from " + backup_ +
                            ", up to record 2\n  the previous journal was kept as " + state_ + "/" + kKept +

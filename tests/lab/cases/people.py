@@ -4,7 +4,7 @@ from harness import check
 AUTHORITY = "/etc/jettyfleet/authority"
 CONF = "/etc/jettyfleet/coordinator.conf"
 PKI = "/etc/jettyfleet/coordinator"
-GIVE = "jettyfleet-coordinator give-files-to jettyfleet"
+GIVE = "systemctl reload jettyfleet-coordinator"
 # As people put a new folder of certificates into the place of the old files; the last may leave them root's alone.
 WAYS = ("cp /root/new/* {to}/", "install /root/new/* {to}/", "mv -f /root/new/* {to}/")
 
