@@ -1,6 +1,6 @@
-// A driver is a program that steers a load balancer other than HAProxy (docs/load-balancers.md). Stored descriptions,
-// actions, leases and facts call its backend BACKEND@DRIVER. That is no valid name in HAProxy, so the two are never
-// confused, and an agent that knows no drivers refuses it.
+// A driver is a program that steers a load balancer other than HAProxy (docs/reference/balancers.md). Stored
+// descriptions, actions, leases and facts call its backend BACKEND@DRIVER. That is no valid name in HAProxy, so the two
+// are never confused, and an agent that knows no drivers refuses it.
 #ifndef JETTYFLEET_COMMON_BALANCER_DRIVER_H_
 #define JETTYFLEET_COMMON_BALANCER_DRIVER_H_
 

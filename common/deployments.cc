@@ -66,7 +66,7 @@ absl::StatusOr<std::string> ChooseDeploymentToRollBack(const v1::ListOperationsR
                      report->id(), "'"));
   }
   return absl::FailedPreconditionError(
-      already_undone.empty() ? "there is nothing to go back to: no deployment that replaced a release is in effect"
+      already_undone.empty() ? "there is nothing to roll back to: no deployment that replaced a release is in effect"
                              : already_undone);
 }
 

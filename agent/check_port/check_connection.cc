@@ -35,7 +35,7 @@ void WarnOfTlsOnce(bool is_relayed) {
   LogWarning(
       is_relayed
           ? "TLS connections are forwarded to Jetty, so all of Jetty's pages are exposed on this port; switch the load "
-            "balancer's checks to plain HTTP, then remove the port's legacy file (see load-balancers.md)"
+            "balancer's checks to plain HTTP, then remove the port's legacy file (see reference/balancers.md)"
           : "a check over TLS was refused; switch the load balancer's checks on this port to plain HTTP");
 }
 

@@ -176,6 +176,7 @@ std::string RenderDeploySummary(const v1::OperationReport& report, absl::Time no
   if (!HasEnded(report.state())) return text;
   if (!report.reason().empty()) absl::StrAppend(&text, kIndent, Harmless(report.reason()), "\n");
   if (report.state() == v1::OPERATION_STATE_PASSED) return text;
+  if (const std::string rule = RuleText(report); !rule.empty()) absl::StrAppend(&text, kIndent, "rule: ", rule, "\n");
   return absl::StrCat(text, RenderUnitFailures(report, colour));
 }
 

@@ -39,6 +39,8 @@ bool HasEnded(v1::OperationState state);
 
 // Why it is in its state; of one that is paused also what it waits for.
 std::string ReasonText(const v1::OperationReport& report);
+// Names the row of the manual that has the rule by which the operation was stopped. It is empty if nothing stopped it.
+std::string RuleText(const v1::OperationReport& report);
 
 // "app 1.4.2", or "restart".
 std::string RolloutWords(const v1::RolloutSpec& rollout);

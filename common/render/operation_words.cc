@@ -1,9 +1,9 @@
-#include "common/render/operation_views.h"
-
 #include "absl/strings/str_cat.h"
+#include "absl/strings/strip.h"
 #include "common/drill/actions.h"
 #include "common/drill/scenarios.h"
 #include "common/proto_time.h"
+#include "common/render/operation_views.h"
 #include "common/render/text.h"
 
 namespace jettyfleet {
@@ -134,7 +134,7 @@ absl::string_view StateActivity(v1::NodeStep state) {
     case v1::NODE_STEP_HTTP_READY:
       return "checking its health";
     case v1::NODE_STEP_LB_READY:
-      return "returning to rotation";
+      return "returning to service";
     case v1::NODE_STEP_CLUSTER_IDLE:
       return "settling";
     default:
@@ -150,6 +150,13 @@ std::string StepText(const v1::NodeReport& node) {
 bool HasEnded(v1::OperationState state) {
   return state == v1::OPERATION_STATE_PASSED || state == v1::OPERATION_STATE_FAILED ||
          state == v1::OPERATION_STATE_ABORTED || state == v1::OPERATION_STATE_REFUSED;
+}
+
+std::string RuleText(const v1::OperationReport& report) {
+  const std::string& name = v1::ResultCode_Name(report.code());
+  if (name.empty() || report.code() == v1::RESULT_CODE_UNSPECIFIED || report.code() == v1::RESULT_CODE_PASSED)
+    return "";
+  return absl::StrCat(absl::StripPrefix(name, "RESULT_CODE_"), " (/usr/share/doc/jettyfleet/reference/rules.md)");
 }
 
 std::string ReasonText(const v1::OperationReport& report) {

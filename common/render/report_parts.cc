@@ -33,7 +33,7 @@ std::string NodesDoneText(const v1::OperationReport& report) {
 
 Cell RollbackCell(const v1::RollbackSummary& rollback) {
   if (rollback.state() == v1::OPERATION_STATE_PASSED) {
-    return {absl::StrCat(rollback.id(), " has restored the previous release"), Tone::kGood};
+    return {absl::StrCat(rollback.id(), " has rolled back to the previous release"), Tone::kGood};
   }
   if (!HasEnded(rollback.state())) return {absl::StrCat(rollback.id(), " is under way"), Tone::kUnknown};
   return {absl::StrCat(rollback.id(), " ", StateCell(rollback.state()).text, ": ", rollback.reason()), Tone::kBad};
@@ -97,7 +97,7 @@ std::vector<std::string> KeptOutLines(const v1::OperationReport& report) {
   std::vector<std::string> lines;
   for (const std::string& node : report.kept_out()) {
     lines.push_back(
-        absl::StrCat(node, " was left out of rotation",
+        absl::StrCat(node, " was left out of service",
                      is_rolled_back ? " until the rollback" : "; 'jettyfleet status' shows its current state"));
   }
   return lines;

@@ -27,6 +27,7 @@ std::string Head(const v1::OperationReport& report, absl::Time now, bool colour)
     absl::StrAppend(&out, " WITHOUT A DRAIN (requests of real clients may have failed)");
   }
   if (!report.reason().empty()) absl::StrAppend(&out, ": ", Harmless(ReasonText(report)));
+  if (const std::string rule = RuleText(report); !rule.empty()) absl::StrAppend(&out, "\n", kIndent, "rule    ", rule);
   for (const std::string& line : WaitLines(report.waits())) absl::StrAppend(&out, "\n", kIndent, "now     ", line);
   absl::StrAppend(&out, "\n", kIndent, "began   ", DateTimeText(report.began_at()),
                   HasEnded(report.state()) ? ", took " : ", so far ", ElapsedText(report, now), "\n");
@@ -113,18 +114,18 @@ Table TimesTable(const v1::OperationReport& report) {
     if (node.has_new_dc()) notes.push_back(absl::StrCat("new DC after ", SpanText(true, node.new_dc())));
     if (!node.instance_went_to().empty()) notes.push_back(absl::StrCat("instance stays on ", node.instance_went_to()));
     if (!node.problem().empty()) notes.push_back(node.problem());
-    table.AddRow({{node.node()},
-                  {StepText(node),
-                   node.step() == v1::NODE_STEP_DONE && node.problem().empty() ? Tone::kGood : Tone::kUnknown},
-                  {SpanText(node.has_drain(), node.drain())},
-                  {SpanText(node.has_leave(), node.leave())},
-                  {SpanText(node.has_return_cluster(), node.return_cluster())},
-                  {SpanText(node.has_return_unit(), node.return_unit())},
-                  {SpanText(node.has_return_port(), node.return_port())},
-                  {SpanText(node.has_return_http(), node.return_http())},
-                  {SpanText(node.has_return_lb(), node.return_lb())},
-                  {SpanText(node.has_return_idle(), node.return_idle())},
-                  {absl::StrJoin(notes, "; "), node.problem().empty() ? Tone::kPlain : Tone::kBad}});
+    table.AddRow(
+        {{node.node()},
+         {StepText(node), node.step() == v1::NODE_STEP_DONE && node.problem().empty() ? Tone::kGood : Tone::kUnknown},
+         {SpanText(node.has_drain(), node.drain())},
+         {SpanText(node.has_leave(), node.leave())},
+         {SpanText(node.has_return_cluster(), node.return_cluster())},
+         {SpanText(node.has_return_unit(), node.return_unit())},
+         {SpanText(node.has_return_port(), node.return_port())},
+         {SpanText(node.has_return_http(), node.return_http())},
+         {SpanText(node.has_return_lb(), node.return_lb())},
+         {SpanText(node.has_return_idle(), node.return_idle())},
+         {absl::StrJoin(notes, "; "), node.problem().empty() ? Tone::kPlain : Tone::kBad}});
   }
   return table;
 }
@@ -195,7 +196,8 @@ std::string TaskOutput(const v1::OperationReport& report) {
   std::string out;
   for (const v1::NodeReport& node : report.nodes()) {
     const v1::MaintenanceFact& task = node.maintenance();
-    const bool is_well = task.phase() == v1::MaintenanceFact::PHASE_OVER && task.result() != v1::MaintenanceFact::RESULT_FAILED;
+    const bool is_well =
+        task.phase() == v1::MaintenanceFact::PHASE_OVER && task.result() != v1::MaintenanceFact::RESULT_FAILED;
     if (task.output().empty() || is_well) continue;
     absl::StrAppend(&out, "\n", kIndent, Harmless(task.task()), " on ", Harmless(node.node()), ", last output:\n");
     for (int i = std::max(0, task.output_size() - kShownLines); i < task.output_size(); ++i) {

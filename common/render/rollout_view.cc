@@ -135,8 +135,7 @@ std::string RenderTaskPlan(const v1::PlanRolloutResponse& plan, bool colour) {
       absl::StrCat("task ", Harmless(task.name()), " on the nodes of ", Harmless(plan.spec().cluster()), ", ",
                    AtOnceWords(plan), "\n", table.Render(colour, kIndent), EstimateLine(plan), UnseenText(plan));
   return absl::StrCat(
-      out, "load balancers are not included; /usr/share/doc/jettyfleet*/maintenance.md says how to update them\n",
-      lines);
+      out, "load balancers are not included; /usr/share/doc/jettyfleet*/patch.md says how to update them\n", lines);
 }
 
 // What a configuration would change, once for all nodes where it is the same.

@@ -97,7 +97,7 @@ bool IsOutByHand(const v1::ClusterStatus& cluster, const std::string& node) {
 std::string DescribeTrafficTo(const v1::QuarantinedNode& node, const v1::ClusterStatus& cluster) {
   const std::string subject = absl::StrCat(node.node(), " is in quarantine for ", node.resource());
   if (!node.in_rotation_at().empty()) {
-    return absl::StrCat(subject, ", but is still in rotation at ", absl::StrJoin(node.in_rotation_at(), ", "));
+    return absl::StrCat(subject, ", but is still in service at ", absl::StrJoin(node.in_rotation_at(), ", "));
   }
   if (!node.unknown_at().empty()) {
     return absl::StrCat(subject, ", but its state at ", absl::StrJoin(node.unknown_at(), ", "), " is unknown");

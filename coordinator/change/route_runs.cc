@@ -135,7 +135,7 @@ std::optional<absl::Status> RestoreRun::Step(ChangeTurn* turn) {
       }
       turn->Say(v1::RouteProgress::STATE_DONE, absl::StrCat(node_, " is in service"),
                 list_->checks_follow() ? "every load balancer's own health check has now passed"
-                                       : "the node is in rotation on every load balancer, but one of them has not yet "
+                                       : "the node is in service on every load balancer, but one of them has not yet "
                                          "reported a new health check");
       return absl::OkStatus();
     }

@@ -128,7 +128,7 @@ Verdict Archives(const CheckInput& input, const v1::ResourceDescription& resourc
 Verdict Release(const CheckInput& input, const v1::ResourceDescription& resource) {
   const auto found = input.view.new_releases.find(resource.name());
   if (found == input.view.new_releases.end() || found->second.files.empty()) {
-    return Passed("nothing was rolled out recently");
+    return Passed("nothing was deployed recently");
   }
   const ClusterView::NewRelease& release = found->second;
   const Content content = ContentOf(input, resource, &v1::ResourceInspection::archives);

@@ -163,7 +163,8 @@ std::vector<Check> RoutingChecks() {
   return {
       {"routing.described", v1::SEVERITY_WARNING, "Load balancers are described", "load_balancers in the description",
        "Before a node is taken out of service, it is drained only on the load balancers that the description lists.",
-       "add load_balancers to the description (/usr/share/doc/jettyfleet*/cluster-yaml.md)", Described, nullptr},
+       "add load_balancers to the description (/usr/share/doc/jettyfleet*/reference/cluster-yaml.md)", Described,
+       nullptr},
       {"routing.servers", v1::SEVERITY_FATAL, "The load balancer's servers match the nodes",
        "the load balancer's servers, compared with the description and the nodes",
        "A node that is missing from the backend gets no traffic. If a server in the backend has no node behind it, "

@@ -273,7 +273,7 @@ std::vector<Check> SessionChecks() {
   return {
       {"sessions.declared", v1::SEVERITY_WARNING, "The description states how sessions are kept",
        "the 'sessions' section of the description", "The other session checks depend on the 'sessions' section.",
-       "add 'sessions' to the description (/usr/share/doc/jettyfleet*/cluster-yaml.md)", nullptr, Declared},
+       "add 'sessions' to the description (/usr/share/doc/jettyfleet*/reference/cluster-yaml.md)", nullptr, Declared},
       {"sessions.mode", v1::SEVERITY_FATAL, "Jetty keeps sessions as described",
        "session modules, XML and properties of Jetty's configuration on each node",
        "If a node does not use the session store, clients that move to that node lose their sessions.",

@@ -207,7 +207,7 @@ std::vector<Check> UnitChecks() {
        "the unit's RemainAfterExit property",
        "Pacemaker monitors the unit. If the unit stays active after Jetty has died, nothing restarts Jetty.",
        "write a unit that runs Java in the foreground, without RemainAfterExit=yes (see 'A Jetty of your own' in "
-       "/usr/share/doc/jettyfleet*/install.md), and run 'systemctl daemon-reload'",
+       "/usr/share/doc/jettyfleet*/reference/install.md), and run 'systemctl daemon-reload'",
        nullptr, EndsWithJetty},
       {"unit.stop-timeout", v1::SEVERITY_WARNING, "systemd's stop timeout is shorter than the cluster's",
        "TimeoutStopSec, compared with the timeout of the stop operation",

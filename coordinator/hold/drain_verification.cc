@@ -42,11 +42,11 @@ std::string ExplainFailedDrain(const LeasedServer& server, const NodeArrivals& a
   if (has_new_connections) {
     return absl::StrCat(
         what, " on new connections, although ", server.Name(),
-        " is out of rotation. Check that the description names every load balancer and backend that sends traffic to "
+        " is out of service. Check that the description names every load balancer and backend that sends traffic to "
         "this node. If the requests do not come from a load balancer, list the load balancers' addresses as 'sources'");
   }
   return absl::StrCat(what, " on connections that were open before ", server.Name(),
-                      " went out of rotation. First check that the description names every load balancer. If it does, "
+                      " went out of service. First check that the description names every load balancer. If it does, "
                       "limit how long connections are kept alive, or let a drill or rollout cut them with "
                       "--budget-cut-connections");
 }

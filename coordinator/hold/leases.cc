@@ -308,7 +308,7 @@ StepResult PursueUndo(const Lease& lease, bool until_checked, Reach* reach) {
   const std::string name = lease.id.substr(lease.id.rfind('-') + 1);
   reach->Undo(lease.host, lease.node, absl::StrCat(reach->book.id, "/", lease.node, "/ready-", name), action,
               kLbActionTimeout);
-  return StepResult::Recorded("the return of a server to rotation");
+  return StepResult::Recorded("the return of a server to service");
 }
 
 StepResult PursueCibUndo(const std::string& node, Reach* reach) {

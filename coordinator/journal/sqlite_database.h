@@ -52,7 +52,7 @@ struct SqlRow {
 };
 
 // Owned by SqliteDatabase; one thread. The file's blocks are allocated, not sparse; on file systems that compress or
-// copy on write (btrfs, zfs) that is no promise of space, which docs/formats.md says.
+// copy on write (btrfs, zfs) that is no promise of space, which docs/reference/formats.md says.
 class ReserveFile {
  public:
   ReserveFile(std::string path, int64_t size_bytes) : path_(std::move(path)), size_bytes_(size_bytes) {}
@@ -78,7 +78,7 @@ inline constexpr char kDatabaseFileName[] = "journal.db";
 inline constexpr int64_t kReserveBytes = 1 << 20;
 
 // Owned by SqliteJournal; one thread at a time. It knows tables by name and no more: what their rows mean is the
-// journal's and the fleet store's matter. docs/formats.md describes the file.
+// journal's and the fleet store's matter. docs/reference/formats.md describes the file.
 class SqliteDatabase {
  public:
   // Makes what is missing, and brings an older format up to this one. Errors as in PrepareStateDirectory and SqliteError; FailedPrecondition also when the file is

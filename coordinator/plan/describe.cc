@@ -199,7 +199,8 @@ class Describer {
         "The cluster has ",
         others.empty() ? "no resources. To write a description, "
                        : absl::StrCat(absl::StrJoin(others, ", "), ". If none of these runs Jetty, "),
-        "copy the example in /usr/share/doc/jettyfleet*/install.md; 'jettyfleet plan' shows what would be created")));
+        "copy the example in /usr/share/doc/jettyfleet*/reference/install.md; 'jettyfleet plan' shows what would be "
+        "created")));
   }
 
   // Nodes on which at least one Jetty may run are those of the description; which has some of them names these itself.

@@ -255,7 +255,7 @@ absl::Status RequestReturn(const v1::ReturnNodeRequest& request, const std::stri
     if (hold.node() != node || hold.has_cleared_at()) continue;
     if (RequestTest(request, &hold, context)) {
       is_accepted = true;
-      context->Report(node, absl::StrCat(who, " asked to return ", hold.resource(), " on ", node, " to rotation",
+      context->Report(node, absl::StrCat(who, " asked to return ", hold.resource(), " on ", node, " to service",
                                          request.skip_smoke_test() ? " without a smoke test" : "",
                                          request.why().empty() ? "" : ": ", request.why()));
       continue;

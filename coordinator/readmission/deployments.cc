@@ -186,7 +186,7 @@ v1::NextStep StepToEndDeployment(const std::string& cluster, const v1::Deploymen
   }
   if (!IsRolledBack(deployment) && (deployment.can_roll_back() || deployment.has_rollback())) {
     return MakeStep(absl::StrCat("jettyfleet rollout rollback ", id, deployment.can_roll_back() ? "" : " --force"),
-                    "restores the previous release");
+                    "rolls back to the previous release");
   }
   if (deployment.can_resume() && !has_failed_node) {
     return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");

@@ -50,7 +50,7 @@ void ReportRepeatedFailure(const v1::NodeHold& hold, const ServerRef& server, Ho
   const std::string purpose = PurposeOf("keep", server);
   const std::optional<v1::ActionResult> result = context->TakeAnswer(purpose);
   if (!result.has_value() || context->RequestFor(purpose).attempts.failures != kForwardAttempts) return;
-  context->Report(hold.node(), absl::StrCat(server.Name(), " could not be kept out of rotation: ",
+  context->Report(hold.node(), absl::StrCat(server.Name(), " could not be kept out of service: ",
                                             result->message().empty() ? "its agent did not answer" : result->message(),
                                             "; jettyfleet keeps trying"));
 }

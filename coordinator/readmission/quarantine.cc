@@ -23,7 +23,7 @@ std::string SubjectOf(const v1::NodeHold& hold) { return absl::StrCat(hold.resou
 
 void EndQuarantine(absl::string_view why, v1::NodeHold* hold, HoldContext* context) {
   ClearHold(context->now, hold);
-  context->Report(hold->node(), absl::StrCat(SubjectOf(*hold), " returns to rotation, because ", why));
+  context->Report(hold->node(), absl::StrCat(SubjectOf(*hold), " returns to service, because ", why));
 }
 
 bool IsTaskRunning(const HostView& host) {
@@ -64,8 +64,8 @@ void UpdateLastResort(const v1::ResourceDescription& resource, v1::NodeHold* hol
   if (hold->is_last_resort()) {
     if (PeersOfHeldNode(*hold, resource, context).serving.size() < PeersNeeded(resource, context)) return;
     hold->set_is_last_resort(false);
-    return context->Report(hold->node(),
-                           absl::StrCat(SubjectOf(*hold), " leaves the rotation, because enough other nodes serve"));
+    return context->Report(
+        hold->node(), absl::StrCat(SubjectOf(*hold), " is taken out of service, because enough other nodes serve"));
   }
   const HostView* const host = ConnectedNode(view, hold->node());
   if (host == nullptr || IsTaskRunning(*host) || !IsHealthRecent(*host, resource, context->now)) return;

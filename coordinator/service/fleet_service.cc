@@ -13,7 +13,7 @@ namespace {
 absl::Status CheckIsDrill(const v1::DrillSpec& spec, const char* command) {
   if (!spec.has_rollout() && spec.scenario() != v1::SCENARIO_ROLLOUT) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      absl::StrCat("a drill does not roll out archives; use 'jettyfleet rollout ", command, "'"));
+      absl::StrCat("a drill does not deploy releases; use 'jettyfleet rollout ", command, "'"));
 }
 
 class FleetService final : public DeskService<v1::FleetService> {

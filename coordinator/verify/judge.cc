@@ -43,7 +43,7 @@ std::string LatelyRolledOut(const ClusterView& view, const std::string& resource
   const std::string& rollout = release->second.rollout;
   return absl::StrCat(
       release->second.archive,
-      " was rolled out recently; first run 'jettyfleet check'. If the archive has been replaced, the check shows how "
+      " was deployed recently; first run 'jettyfleet check'. If the archive has been replaced, the check shows how "
       "to restore it. Otherwise, roll back to the previous release: jettyfleet rollout rollback ",
       rollout);
 }

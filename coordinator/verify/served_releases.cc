@@ -52,7 +52,7 @@ void JudgeServedReleases(const ClusterView& view, std::vector<v1::VerifyFinding>
           {v1::VerifyFinding::KIND_RELEASES, {}, resource.name()},
           Finding(subject, v1::ANSWER_NO,
                   absl::StrCat("the nodes serve ", versions,
-                               ", but no rollout accounts for the difference; roll out the correct release again"))));
+                               ", but no rollout accounts for the difference; deploy the correct release again"))));
     }
     for (const std::string& node : view.reinstalled) {
       if (!HoldsInstance(dc->report.cluster(), resource, node) || MarksOfNode(*dc, resource, node).empty()) continue;

@@ -93,12 +93,12 @@ std::vector<std::string> LeftUndone(SimChange change, const SimCluster& cluster,
     case SimChange::kDrain:
     case SimChange::kReconcile:
       for (const SimBackend* const backend : balancers.BackendsOf()) {
-        if (backend->IsReady(kSimChangedNode)) undone.push_back("the node is in rotation");
+        if (backend->IsReady(kSimChangedNode)) undone.push_back("the node is in service");
       }
       break;
     case SimChange::kShift:
     case SimChange::kRestore:
-      if (!balancers.InRotationEverywhere(kSimChangedNode)) undone.push_back("the node is out of rotation");
+      if (!balancers.InRotationEverywhere(kSimChangedNode)) undone.push_back("the node is out of service");
       if (balancers.HasWeights()) undone.push_back("the node has less than its share");
       break;
     case SimChange::kEndAll:

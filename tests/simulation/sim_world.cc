@@ -399,7 +399,7 @@ void SimWorld::CheckNodesLeft(const std::string& when, bool records_too, const s
     }
   }
   for (const auto& [name, node] : cluster_.nodes()) {
-    if (!balancers_.IsReady(name) && kept_out.count(name) == 0) left(name, "is out of rotation");
+    if (!balancers_.IsReady(name) && kept_out.count(name) == 0) left(name, "is out of service");
     if (node.frozen) left(name, "is frozen");
     if (node.port_dropped) left(name, "drops packets to its port");
     if (node.cut_by_fault) left(name, "is cut off");

@@ -223,7 +223,7 @@ std::string DescribeEvent(const HistoryEvent& event) {
     case HistoryEvent::kUndone:
       return absl::StrCat("UNDONE   ", event.text);
     case HistoryEvent::kUnserved:
-      return "UNSERVED every node that answers is out of rotation";
+      return "UNSERVED every node that answers is out of service";
     case HistoryEvent::kEnded:
       return "ended    without a record";
     case HistoryEvent::kDown:

@@ -20,7 +20,7 @@ bool HasStopOnAnswer(const StepContext& context) { return context.input.stop_on.
 absl::string_view DespiteAlertsHint(const Operation& operation) {
   const bool has_flag = operation.policy.tolerates_prometheus_outage && !operation.policy.leaves_node_out &&
                         operation.spec.schedule().empty();
-  return has_flag ? "; to roll out anyway, add --despite-alerts and --why" : "";
+  return has_flag ? "; to deploy anyway, add --despite-alerts and --why" : "";
 }
 
 StepResult RecordAlerts(StepContext* context) {

@@ -48,8 +48,8 @@ void AuditBalancers(AuditCase* audit) {
       const v1::LeaseFact& lease = *held;
       if (lease.operation_id() != audit->expected.operation_id) continue;
       if (audit->expected.kept_leases.count(lease.id()) > 0) {
-        audit->findings.Remark(described.host(), absl::StrCat("the load balancer keeps ", lease.target(),
-                                                              " out of rotation on purpose"));
+        audit->findings.Remark(described.host(),
+                               absl::StrCat("the load balancer keeps ", lease.target(), " out of service on purpose"));
         continue;
       }
       audit->findings.Fail(

@@ -25,7 +25,7 @@ StepResult RefuseBeforeAnyChange(const SiteProblem& problem, const StepContext& 
   return StepResult::Failed(
       v1::RESULT_CODE_BUDGET_EXCEEDED,
       absl::StrCat("before any change, ", DescribeFailedTestRequests(*tests), NobodysFault(*tests),
-                   "; if the site is slow, raise traffic.timeout or lower traffic.requests_per_second; to roll out "
+                   "; if the site is slow, raise traffic.timeout or lower traffic.requests_per_second; to deploy "
                    "anyway, use --budget-failed"));
 }
 

@@ -253,7 +253,7 @@ bool StepRunner::RunCurrentSteps(const NodeRun& run, std::string* remark) {
   for (const Step* const step : steps) {
     const StepResult result = step->run(run, context_);
     if (!step->returns_servers && ReturnsAnyServer(context_->decision_)) {
-      context_->decision_.broken_invariants.push_back(absl::StrCat("'", step->name, "' returns a server to rotation"));
+      context_->decision_.broken_invariants.push_back(absl::StrCat("'", step->name, "' returns a server to service"));
     }
     if (result.state() == StepResult::State::kLeaseLost) {
       return ApplyStepResult(run.node, "recover lost lease", RecoverFromLostLease(run, context_));

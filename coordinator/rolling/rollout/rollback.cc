@@ -92,11 +92,11 @@ void TakeBack(const Operation& part, v1::DrillSpec* spec) {
 absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::vector<Operation>& earlier) {
   if (!rollout.policy.changes_release()) {
     return absl::FailedPreconditionError(
-        absl::StrCat("operation ", rollout.id, " rolled out no archive: there is nothing to go back to"));
+        absl::StrCat("operation ", rollout.id, " deployed no release: there is nothing to roll back to"));
   }
   if (rollout.policy.release == Policy::Release::kSameAsServingNodes) {
     return absl::FailedPreconditionError(
-        absl::StrCat("operation ", rollout.id, " only brought one node up to date: there is nothing to go back to"));
+        absl::StrCat("operation ", rollout.id, " only brought one node up to date: there is nothing to roll back to"));
   }
   if (rollout.policy.release == Policy::Release::kPrevious) {
     return absl::FailedPreconditionError(
@@ -135,7 +135,7 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   for (const Operation& part : earlier) TakeBack(part, &spec);
   if (spec.nodes().empty()) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "rollout ", rollout.id, " did not change the archive on any node: there is nothing to go back to"));
+        "rollout ", rollout.id, " did not change the archive on any node: there is nothing to roll back to"));
   }
   KeepUnchangedFirstPart(rollout.spec.rollout(), &spec);
   return spec;
@@ -152,7 +152,7 @@ absl::Status CannotGoBackError(const std::string& release) {
       v1::RESULT_CODE_CANNOT_GO_BACK,
       absl::StrCat(release,
                    " was pushed with --cannot-go-back, so the earlier release may not work with the database any "
-                   "more; roll out a corrected version, or restore the database and add --force"));
+                   "more; deploy a corrected version, or restore the database and add --force"));
 }
 
 void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later, v1::DrillSpec* back) {

@@ -46,7 +46,7 @@ struct ReleaseComparison {
     if (matches_a_peer) return true;
     if (has_read_a_peer) {
       return absl::FailedPreconditionError(
-          absl::StrCat(ReplacedReleaseProblem(catch_up), "; roll out the release that they run"));
+          absl::StrCat(ReplacedReleaseProblem(catch_up), "; deploy the release that they run"));
     }
     // If no other node serves, the recorded release is all that is known.
     if (unread.empty()) return false;

@@ -351,8 +351,8 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
   if (const absl::Status read = operations_.Recall(rollout.spec.cluster(), follows, &known); !read.ok()) return read;
   for (const v1::OperationReport& other : known.operations()) {
     if (other.spec().rollout().rolls_back() != rollout.id || other.state() != v1::OPERATION_STATE_PASSED) continue;
-    return nothing(
-        absl::StrCat("there is nothing to go back to: ", rollout.id, " has already been rolled back by ", other.id()));
+    return nothing(absl::StrCat("there is nothing to roll back to: ", rollout.id, " has already been rolled back by ",
+                                other.id()));
   }
   AddCaughtUp(rollout, known, &*spec);
   NameConfigurations(&*spec);

@@ -147,9 +147,10 @@ absl::Status StandbyDesk::Begin(const std::string& who, const std::string& why, 
     return absl::OkStatus();
   }
   return absl::FailedPreconditionError(
-      why_not.empty() ? "no other host has reported that it can take over; /usr/share/doc/jettyfleet*/standby.md "
-                        "describes how to set one up"
-                      : absl::StrCat("no other host could take over: ", absl::StrJoin(why_not, "; ")));
+      why_not.empty()
+          ? "no other host has reported that it can take over; /usr/share/doc/jettyfleet*/reference/standby.md "
+            "describes how to set one up"
+          : absl::StrCat("no other host could take over: ", absl::StrJoin(why_not, "; ")));
 }
 
 void StandbyDesk::OnReport(const v1::StandbyReport& report, v1::ReportStandbyResponse* response) {

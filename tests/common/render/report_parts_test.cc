@@ -49,7 +49,7 @@ TEST(ReportPartsTest, TextAndHtmlAnswerTheSameQuestions) {
        {RenderReport(report, absl::UnixEpoch(), false), ReportBody(report, absl::UnixEpoch())}) {
     for (const char* const text :
          {"shop 2.0 on blue", "from 1.9 to 2.0", "2 of 3 nodes", "started with --despite-alerts",
-          "ro-1-back has restored the previous release", "node-03 was left out of rotation until the rollback",
+          "ro-1-back has rolled back to the previous release", "node-03 was left out of service until the rollback",
           "smoke test on node-01: passed in 2.0s, 3 requests", "FAILED: POST /orders returned 404",
           "shop.service exited with code 1; its last log lines:\n    java.lang.LinkageError",
           "killed by signal 9 (KILL); systemd"}) {

@@ -55,7 +55,7 @@ TEST(PageViews, TheClustersPageSaysHowToReturnANodeThatIsKeptOut) {
   cluster.mutable_quarantined(0)->add_in_rotation_at("lb-01");
   cluster.mutable_next()->set_command("jettyfleet node back node-02");
   const std::string page = ClusterPage(cluster, {}, absl::UnixEpoch()).content;
-  EXPECT_THAT(page, HasSubstr("but is still in rotation at lb-01: GET / returned 500"));
+  EXPECT_THAT(page, HasSubstr("but is still in service at lb-01: GET / returned 500"));
   EXPECT_THAT(page, HasSubstr("jettyfleet node back node-02"));
 }
 

@@ -189,7 +189,7 @@ TEST_F(QuarantineTest, ALoadBalancerThatDoesNotObeyIsShownAndAskedAgain) {
   silent_hosts_ = {"lb-01"};
   Pass(absl::Minutes(1));
   EXPECT_THAT(view().quarantined.at(0).in_rotation_at(), ElementsAre("lb-01"));
-  EXPECT_THAT(events_, ElementsAre(HasSubstr("could not be kept out of rotation")));
+  EXPECT_THAT(events_, ElementsAre(HasSubstr("could not be kept out of service")));
   silent_hosts_.clear();
   Pass(absl::Seconds(20));
   EXPECT_FALSE(IsInRotation("node-03"));

@@ -383,7 +383,7 @@ TEST_F(RolloutDeskTest, NothingToGoBackTo) {
     std::string id;
     const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
-    EXPECT_THAT(status.message(), HasSubstr("there is nothing to go back to"));
+    EXPECT_THAT(status.message(), HasSubstr("there is nothing to roll back to"));
     EXPECT_EQ(operations_.RunningOn("c"), "");
   });
 }
@@ -404,7 +404,7 @@ TEST_F(RolloutDeskTest, WhatHasBeenTakenBackIsNotTakenBackAgain) {
     std::string id;
     const absl::Status status = rollouts_.Rollback(request, "operator bob", &id);
     EXPECT_EQ(status.code(), absl::StatusCode::kFailedPrecondition);
-    EXPECT_EQ(status.message(), "there is nothing to go back to: d-1 has already been rolled back by d-2");
+    EXPECT_EQ(status.message(), "there is nothing to roll back to: d-1 has already been rolled back by d-2");
     EXPECT_EQ(operations_.RunningOn("c"), "");
   });
 }

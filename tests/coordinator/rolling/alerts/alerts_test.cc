@@ -55,7 +55,7 @@ TEST_F(AlertsTest, TheRefusalOfARolloutNamesTheFlag) {
   input_.alerts = "CheckoutFails fires";
   DecideLate();
   ASSERT_TRUE(operation_.stop.has_value());
-  EXPECT_THAT(operation_.stop->reason(), HasSubstr("CheckoutFails fires; to roll out anyway, add --despite-alerts"));
+  EXPECT_THAT(operation_.stop->reason(), HasSubstr("CheckoutFails fires; to deploy anyway, add --despite-alerts"));
 }
 
 TEST_F(AlertsTest, TheFlagPassesWhatFiresAndASilentPrometheus) {

@@ -193,12 +193,12 @@ INSTANTIATE_TEST_SUITE_P(
     Each, RollbackOfLess,
     testing::ValuesIn(std::vector<Case>{
         {"a_drill", [](Records* r) { (*r)[0].mutable_operation_began()->mutable_spec()->clear_rollout(); }, "",
-         "operation d-1 rolled out no archive"},
+         "operation d-1 deployed no release"},
         {"a_restart",
          [](Records* r) {
            (*r)[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->set_restart_only(true);
          },
-         "", "rolled out no archive"},
+         "", "deployed no release"},
         {"that_still_runs", [](Records* r) { r->pop_back(); }, "", "has not ended"},
         {"a_refused_switch_changed_nothing",
          [](Records* r) { ResultOf(r, "d-1/node-02/switch/7.1")->set_outcome(v1::ActionResult::OUTCOME_REFUSED); },
@@ -214,7 +214,7 @@ INSTANTIATE_TEST_SUITE_P(
              ResultOf(r, id)->set_outcome(v1::ActionResult::OUTCOME_REFUSED);
            }
          },
-         "", "rollout d-1 did not change the archive on any node: there is nothing to go back to"},
+         "", "rollout d-1 did not change the archive on any node: there is nothing to roll back to"},
     }),
     [](const auto& info) { return std::string(info.param.name); });
 

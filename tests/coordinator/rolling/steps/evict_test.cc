@@ -52,7 +52,7 @@ TEST(EvictTest, WhoGoesTogetherIsToldInOneTurn) {
     }
     return nodes;
   };
-  EXPECT_THAT(told("0.2.0"), testing::IsEmpty()) << "one has still to be taken out of rotation";
+  EXPECT_THAT(told("0.2.0"), testing::IsEmpty()) << "one has still to be taken out of service";
   records.push_back(Entered("node-03", v1::NODE_STEP_ACT));
   EXPECT_THAT(told("0.2.0"), testing::ElementsAre("node-01", "node-03"));
   EXPECT_EQ(told("0.1.0").size(), 1u) << "that agent does one after the other";

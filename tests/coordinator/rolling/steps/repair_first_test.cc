@@ -155,7 +155,7 @@ TEST(SickNodes, DoNotWaitForAnAlertButTheOthersDo) {
   operation.visits.insert(operation.visits.begin(), repaired);
   EXPECT_EQ(
       GoOn([](ClusterView*) {}, absl::Seconds(45), &operation, firing),
-      (Visits{"gate closed for node-01: DatabaseFailover fires; to roll out anyway, add --despite-alerts and --why"}));
+      (Visits{"gate closed for node-01: DatabaseFailover fires; to deploy anyway, add --despite-alerts and --why"}));
 }
 
 // Whose lease had ended when the coordinator came back, ten minutes after noon.
