@@ -56,33 +56,8 @@ std::set<std::string> Commands() {
   return commands;
 }
 
-// By command: who may give it. "`drill list`, `show [ID]`" are two.
-std::map<std::string, std::string> DocumentedCommands() {
-  std::map<std::string, std::string> who;
-  const std::set<std::string> top = Found(Output("client/jettyfleet --help-all"), "^([a-z-]+):$");
-  const std::regex code("`([a-z-]+)((?: [a-z][a-z-]*)*)[^`]*`");
-  for (const absl::string_view line : absl::StrSplit(Page("commands.md"), '\n')) {
-    const std::vector<std::string> cells = absl::StrSplit(line, " | ");
-    if (cells.size() < 3 || !absl::StartsWith(line, "| `")) continue;
-    if (cells[1] != "viewer" && cells[1] != "operator" && cells[1] != "anybody") continue;
-    std::string above;
-    for (std::sregex_iterator match(cells[0].begin(), cells[0].end(), code), end; match != end; ++match) {
-      const std::string first = (*match)[1];
-      std::string command = top.contains(first) ? first + (*match)[2].str() : absl::StrCat(above, " ", first);
-      if (top.contains(first)) above = first;
-      // With these a command does something that others may do.
-      const bool is_other =
-          absl::StrContains(match->str(), "--dry-run") || absl::StrContains(match->str(), "--configuration");
-      if (!is_other) who[command] = cells[1];
-    }
-  }
-  return who;
-}
-
 TEST(ManualTest, EveryCommandIsDocumentedAndNoOther) {
-  std::set<std::string> documented;
-  for (const auto& [command, who] : DocumentedCommands()) documented.insert(command);
-  EXPECT_EQ(documented, Commands());
+  EXPECT_EQ(Found(Page("reference/commands.md"), "^## ([a-z -]+)$"), Commands());
 }
 
 TEST(ManualTest, TheRightsOfEachCommandAreThoseOfItsCall) {
@@ -143,19 +118,22 @@ TEST(ManualTest, TheRightsOfEachCommandAreThoseOfItsCall) {
       {"takeover", "Restore"},
       {"verify", "Verify"},
   };
-  for (const auto& [command, who] : DocumentedCommands()) {
-    const auto call = calls.find(command);
-    if (call == calls.end()) {
-      EXPECT_EQ(who, "anybody") << command;
-      continue;
-    }
-    const bool viewer = Authorize({"lab", Role::kViewer, "", "v"}, call->second).ok();
-    EXPECT_EQ(who, viewer ? "viewer" : "operator") << command;
+  const std::string page = Page("reference/access.md");
+  const std::size_t begin = page.find("\n| `drill` |");
+  const std::string rights = page.substr(begin, page.find("\n\n", begin) - begin);
+  for (const auto& [command, call] : calls) {
+    const bool viewer = Authorize({"lab", Role::kViewer, "", "v"}, call).ok();
+    EXPECT_EQ(absl::StrContains(rights, absl::StrCat("`", command, "`")), !viewer) << command;
+  }
+  for (const std::string& command : Commands()) {
+    const bool is_local = std::regex_match(
+        command, std::regex("pki .*|route render .*|drill scenarios|restore-backup|setup|validate|version"));
+    EXPECT_NE(calls.contains(command), is_local) << command;
   }
 }
 
 TEST(ManualTest, ThePageOnRightsHasEachCommandInItsRow) {
-  const std::string page = Page("access.md");
+  const std::string page = Page("reference/access.md");
   const std::map<Right, std::string> rows = {{Right::kDrill, "`drill`"},
                                              {Right::kDeploy, "`deploy`"},
                                              {Right::kPatch, "`patch`"},
@@ -176,17 +154,23 @@ TEST(ManualTest, ThePageOnRightsHasEachCommandInItsRow) {
 // Commands in the pages that say more than their name, by where they stand. `pki` works without a coordinator.
 std::map<std::string, std::string> QuotedCommands() {
   static const auto* const quoted =
-      new std::regex("`jettyfleet ([^`|>;&#]+)[^`]*`|^    (?:[$#] )?jettyfleet ([a-z][^|>;&#]*)");
+      new std::regex("`jettyfleet ([^`|>;&#]+)[^`]*`|^(?:    )?(?:[$#] )?jettyfleet ([a-z][^|>;&#]*)");
   static const auto* const only_named = new std::regex("[a-z -]*");
   std::map<std::string, std::string> commands;
-  for (const auto& entry : std::filesystem::directory_iterator("docs")) {
-    if (entry.path().extension() != ".md") continue;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator("docs")) {
+    // The examples of commands.md come from the help, and have a test of their own.
+    if (entry.path().extension() != ".md" || entry.path().filename() == "commands.md") continue;
+    if (entry.path().parent_path().filename() == "architecture") continue;
     int number = 0;
-    const std::vector<std::string> lines = absl::StrSplit(Page(entry.path().filename()), '\n');
+    bool is_in_block = false;
+    const std::vector<std::string> lines = absl::StrSplit(Page(entry.path().lexically_relative("docs")), '\n');
     for (const std::string& line : lines) {
       ++number;
+      if (absl::StartsWith(line, "```")) is_in_block = !is_in_block;
       for (std::sregex_iterator match(line.begin(), line.end(), *quoted), end; match != end; ++match) {
         const std::string command = (*match)[1].str() + (*match)[2].str();
+        // A sentence may begin with the product's name, too.
+        if (!is_in_block && match->position() == 0 && line[0] == 'j') continue;
         const bool is_pattern = command.find_first_of("[{") != std::string::npos || absl::StrContains(command, "…");
         if (is_pattern || absl::StartsWith(command, "pki ") || std::regex_match(command, *only_named)) continue;
         commands[absl::StrCat(entry.path().string(), ":", number, ": ", command)] =
@@ -199,8 +183,8 @@ std::map<std::string, std::string> QuotedCommands() {
 
 // No certificate lies there, so that nobody is asked.
 std::string Typed(const std::string& command) {
-  return Output(
-      absl::StrCat("HOME=/nowhere client/jettyfleet --coordinator 127.0.0.1:1 ", command, " 2>&1 </dev/null || true"));
+  return Output(absl::StrCat("export NODE=node-01; HOME=/nowhere client/jettyfleet --coordinator 127.0.0.1:1 ", command,
+                             " 2>&1 </dev/null || true"));
 }
 
 TEST(ManualTest, EveryQuotedCommandCanBeTyped) {
@@ -230,7 +214,7 @@ TEST(ManualTest, EveryCommandHasAnExampleThatCanBeTyped) {
 }
 
 TEST(ManualTest, EverySettingIsDocumentedAndNoOther) {
-  const std::string page = Page("install.md");
+  const std::string page = Page("reference/settings.md");
   const auto documented = [&page](const std::string& file) {
     const std::size_t begin = page.find("\n`" + file + "`");
     const std::size_t table = page.find("|---", begin);

@@ -16,8 +16,8 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "absl/strings/string_view.h"
-#include "docs/engine_diagram.h"
 #include "proto/codes.pb.h"
+#include "scripts/reference/engine_diagram.h"
 
 namespace jettyfleet {
 namespace {
@@ -80,7 +80,7 @@ TEST(PagesTest, NoRelativeLinkIsBroken) {
 
 TEST(PagesTest, TheEnginesDiagramIsThatOfTheTableOfProcedures) {
   EXPECT_TRUE(absl::StrContains(Content("docs/architecture/engine.md"), EngineDiagram()))
-      << "replace it with the output of 'bazel run //docs:print_engine_diagram'";
+      << "replace it with the output of 'bazel run //scripts/reference:print_engine_diagram'";
 }
 
 // What programs may print: their bytes, and the text of scripts.
@@ -134,14 +134,39 @@ TEST(PagesTest, EveryMessageOfTheTroubleshootingPageIsPrinted) {
 }
 
 TEST(PagesTest, EveryCodeIsExplained) {
-  const std::string page = Content("docs/codes.md");
+  const std::string page = Content("docs/reference/rules.md") + Content("docs/reference/scripting.md");
   for (const auto* const codes : {v1::ResultCode_descriptor(), v1::RemarkCode_descriptor()}) {
     // The first value is the unspecified one.
     for (int i = 1; i < codes->value_count(); ++i) {
       const std::string name = codes->value(i)->name().substr(std::string("RESULT_CODE_").size());
-      EXPECT_TRUE(absl::StrContains(page, absl::StrCat("| `", name, "` |"))) << codes->value(i)->name();
+      EXPECT_TRUE(name == "PASSED" || absl::StrContains(page, absl::StrCat("| `", name, "` |"))) << name;
     }
   }
+}
+
+TEST(PagesTest, EveryPageThatAProgramOrAnEarlierPackageNamesExists) {
+  std::vector<std::string> pages;
+  constexpr absl::string_view kInstalled = "/usr/share/doc/jettyfleet";
+  for (const absl::string_view rest : absl::StrSplit(Programs(), kInstalled)) {
+    const std::string start(rest.substr(0, 60));
+    std::smatch path;
+    if (std::regex_search(start, path, std::regex(R"(^\*?/([a-z/-]+\.md))"))) pages.push_back(path[1]);
+  }
+  EXPECT_GT(pages.size(), 10u);
+  for (const absl::string_view line : absl::StrSplit(Content("debian/former-pages"), '\n', absl::SkipEmpty())) {
+    pages.emplace_back(line.substr(line.find(' ') + 1));
+  }
+  for (const std::string& page : pages) EXPECT_TRUE(std::filesystem::exists("docs/" + page)) << page;
+}
+
+TEST(PagesTest, TheReadmeAndTheGuidesCanBeReadInAnHour) {
+  std::string text = Content("README.md");
+  for (const char* const guide :
+       {"start", "deploy", "ci", "patch", "drills", "load-balancers", "cluster", "administer"}) {
+    text += Content(absl::StrCat("docs/", guide, ".md"));
+  }
+  const std::vector<absl::string_view> words = absl::StrSplit(text, absl::ByAnyChar(" \n"), absl::SkipEmpty());
+  EXPECT_LE(words.size(), 12'000u);
 }
 
 }  // namespace

@@ -46,6 +46,7 @@ class RunTestsTest(Checkout):
         self.write("scripts/in-debian12", '#!/bin/sh\nexec "$@"\n')
         self.write("bin/id", "#!/bin/sh\necho 0\n")
         for name in (*PARTS, *OUTPUT, "scripts/install-packages", "scripts/bazel", "scripts/check-arrows",
+                     "scripts/print-reference",
                      "tests/lab/lab", "bin/lintian"):
             self.stand_in(name, f"echo '{OUTPUT.get(name, '')}'")
 

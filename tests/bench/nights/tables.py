@@ -1,4 +1,4 @@
-"""What was measured in nights, as the tables of docs/performance.md."""
+"""What was measured in nights, as the tables of docs/reference/performance.md."""
 from __future__ import annotations
 
 from benchkit.stats import quantile

@@ -1,4 +1,4 @@
-// What docs/cluster-yaml.md shows is what ParseDescription takes.
+// What docs/reference/cluster-yaml.md shows is what ParseDescription takes.
 #include <gtest/gtest.h>
 
 #include <fstream>
@@ -12,7 +12,7 @@
 namespace jettyfleet {
 namespace {
 
-std::string Document(const std::string& page = "docs/cluster-yaml.md") {
+std::string Document(const std::string& page = "docs/reference/cluster-yaml.md") {
   std::ifstream in(page, std::ios::binary);
   return {std::istreambuf_iterator<char>(in), {}};
 }
@@ -32,7 +32,7 @@ std::vector<std::string> Examples(const std::string& document) {
 TEST(DocumentTest, ItsExamplesAreDescriptions) {
   std::vector<std::string> examples = Examples(Document());
   ASSERT_EQ(examples.size(), 4u);
-  examples.push_back(Examples(Document("docs/install.md")).at(0));
+  examples.push_back(Examples(Document("docs/reference/install.md")).at(0));
   for (const std::string& example : examples) {
     const auto read = ParseDescription(example, "example");
     EXPECT_TRUE(read.ok()) << read.status() << "\n" << example;

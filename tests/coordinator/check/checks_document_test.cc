@@ -4,15 +4,15 @@
 #include <sstream>
 
 #include "coordinator/check/judge.h"
-#include "docs/checks_page.h"
+#include "scripts/reference/checks_page.h"
 
 namespace jettyfleet {
 namespace {
 
 TEST(ChecksDocument, IsAsTheChecksAre) {
   std::stringstream written;
-  written << std::ifstream("docs/checks.md").rdbuf();
-  EXPECT_EQ(written.str(), ChecksPage(ListOfChecks())) << "scripts/print-checks > docs/checks.md";
+  written << std::ifstream("docs/reference/checks.md").rdbuf();
+  EXPECT_EQ(written.str(), ChecksPage(ListOfChecks())) << "run scripts/print-reference";
 }
 
 }  // namespace

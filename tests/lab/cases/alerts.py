@@ -1,4 +1,4 @@
-"""Tests alerts.stop_on and --despite-alerts with Debian's Prometheus, using the queries of docs/monitoring.md."""
+"""Tests alerts.stop_on and --despite-alerts with Debian's Prometheus, using the manual's queries."""
 import contextlib
 import json
 import re
@@ -35,7 +35,8 @@ WHY = ("--why", "lab test")
 
 
 def _queries_of_the_manual() -> list[str]:
-    return re.findall(r"^  stop_on: '(.*)'$", (layout.REPOSITORY / "docs/monitoring.md").read_text(), re.MULTILINE)
+    page = (layout.REPOSITORY / "docs/reference/monitoring.md").read_text()
+    return re.findall(r"^  stop_on: '(.*)'$", page, re.MULTILINE)
 
 
 def _returns(lab: Lab, query: str) -> bool:

@@ -1,4 +1,4 @@
-"""The fleet's authority is replaced by the commands of docs/access.md, while the runner's clients send requests."""
+"""The fleet's CA is replaced by the commands of the manual, while the runner's clients send requests."""
 from __future__ import annotations
 
 import re
@@ -14,7 +14,7 @@ UNIT = "jettyfleet-coordinator"
 
 def _manual_steps(lab: Lab) -> list[str]:
     """Returns the section's blocks of commands, with the names of this lab."""
-    page = (REPOSITORY / "docs/access.md").read_text(encoding="utf-8")
+    page = (REPOSITORY / "docs/reference/access.md").read_text(encoding="utf-8")
     section = page.split("\n## Replace the authority\n")[1].split("\n## ")[0]
     names = {"node-01 node-02 node-03 lb-01": " ".join(_hosts(lab)), "--fleet example": "--fleet lab",
              "operator-alice": "operator-admin"}

@@ -6,8 +6,9 @@ from harness import REPOSITORY, check
 from labkit import product
 
 
-def blocks(heading, language="sh", page="cluster.md"):
-    text = (REPOSITORY / "docs" / page).read_text(encoding="utf-8")
+def blocks(heading, language="sh"):
+    pages = ("cluster.md", "reference/nodes.md", "reference/install.md")
+    text = "".join((REPOSITORY / "docs" / page).read_text(encoding="utf-8") for page in pages)
     section = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
     return re.findall(rf"```{language}\n(.*?)```", section, re.S)
 

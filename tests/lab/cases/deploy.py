@@ -70,7 +70,7 @@ def _as(lab, secret, script, tag=""):
 
 
 def _jobs_of_the_manual():
-    text = (REPOSITORY / "docs/scripting.md").read_text(encoding="utf-8")
+    text = (REPOSITORY / "docs/ci.md").read_text(encoding="utf-8")
     return re.findall(r"^  script: (.*)$", text, re.M)
 
 

@@ -1,4 +1,4 @@
-"""From hosts without a cluster (`lab up --shape empty`) to a passed drill, by docs/cluster.md and docs/install.md."""
+"""From hosts without a cluster (`lab up --shape empty`) to a passed drill, by the commands of the manual."""
 import re
 
 import package_archive
@@ -26,8 +26,8 @@ def _install_and_drill(lab, shell):
     def for_this_lab(text):
         text = re.sub(r"\bblue\b", lab.name, text)
         return text if "node-03" in lab.nodes else re.sub(r",? ?node-03(: node-03)?", "", text)
-    lab.write("ops-01", "/root/cluster.yaml", for_this_lab(blocks(INSTALL, "yaml", "install.md")[0]))
-    printed = shell.run(for_this_lab("".join(blocks(INSTALL, page="install.md"))))
+    lab.write("ops-01", "/root/cluster.yaml", for_this_lab(blocks(INSTALL, "yaml")[0]))
+    printed = shell.run(for_this_lab("".join(blocks(INSTALL))))
     check(re.search(r"result +PASSED", printed), printed)
     for name in ("cluster.fencing", "cluster.quorum-margin"):
         checked = lab.jettyfleet("check", "--only", name)

@@ -1,4 +1,4 @@
-"""Runs docs/first-day.md as it is printed, on a cluster that has Pacemaker, Jetty and HAProxy but no jettyfleet."""
+"""Runs docs/start.md as it is printed, on a cluster that has Pacemaker, Jetty and HAProxy but no jettyfleet."""
 import re
 
 from beginning import on_a_bare_cluster
@@ -11,7 +11,7 @@ HOSTS_KEYS = "grep -rlI 'PRIVATE KEY' /root /tmp /var/tmp --exclude-dir=.ssh --e
 
 
 def _commands():
-    text = (REPOSITORY / "docs/first-day.md").read_text(encoding="utf-8")
+    text = (REPOSITORY / "docs/start.md").read_text(encoding="utf-8")
     return [line for block in re.findall(r"```sh\n(.*?)```", text, re.S) for line in block.splitlines()]
 
 

@@ -7,7 +7,7 @@ import time
 import package_archive
 from cluster_manual import Shell, blocks
 from follow import Follower
-from harness import BRIEF, check
+from harness import BRIEF, Failure, check
 from labkit import hosts, image, layer, wars
 from rollouts import push
 from suite import harm
@@ -56,7 +56,10 @@ def _clients_get_only(lab, version):
 
 
 def _wait_until_healthy(lab):
-    lab.wait_until("status to say healthy", lambda: lab.jettyfleet("status").code == 0, 90, pause=2)
+    try:
+        lab.wait_until("status to say healthy", lambda: lab.jettyfleet("status").code == 0, 90, pause=2)
+    except Failure as failure:
+        raise Failure(f"{failure}: {lab.jettyfleet('status')}") from None
 
 
 def _lose_disk(lab, node):
@@ -91,8 +94,8 @@ def test_full_a_dead_disk_is_replaced_and_never_serves_its_old_release(lab):
     with _clients_get_only(lab, _current_release(lab)) as wait_for_answer:
         _lose_disk(lab, node)
         shell.run(blocks("Replace a node")[2] + blocks("After a disk failure")[0], node)
-        wait_for_answer(node)
         _wait_until_healthy(lab)
+        wait_for_answer(node)
 
 
 def test_full_a_dead_disk_is_replaced_and_corrected_when_its_agent_joins_late(lab):

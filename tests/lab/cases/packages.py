@@ -1,4 +1,4 @@
-"""The packages: removed with all that is in force, and installed again by docs/install.md, word for word."""
+"""The packages: removed with all that is in force, and installed again by docs/reference/install.md, word for word."""
 import contextlib
 import re
 import shutil
@@ -10,7 +10,7 @@ from main_job import passed_on_every_node
 from labkit.product import PROGRAMS
 from pacemaker import clone_of
 
-PAGE = REPOSITORY / "docs/install.md"
+PAGE = REPOSITORY / "docs/reference/install.md"
 HERE = "/root/packages"
 MARK = "jettyfleet-release-jetty-counter.war"
 LEFT = r"""

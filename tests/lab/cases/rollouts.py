@@ -125,7 +125,7 @@ def test_every_node_serves_the_new_version_and_then_the_old_one(lab):
     nobody_felt_it(lab, lab.report(back_of(lab, rollout)))
     check(same_everywhere(lab) == before and lab.versions() == old, f"served: {lab.versions()}")
     again = lab.jettyfleet("rollout", "rollback", rollout, "--why", "lab test")
-    check(again.code in (2, 4) and "nothing to go back to" in again.err, str(again))
+    check(again.code in (2, 4) and "nothing to roll back to" in again.err, str(again))
 
 
 def test_full_a_restart_changes_nothing(lab):

@@ -1,4 +1,4 @@
-"""The coordinator on two hosts, by docs/standby.md: the nodes of the second cluster stand for the page's hosts, and
+"""The coordinator on two hosts, by the manual: the nodes of the second cluster stand for the page's hosts, and
 operations go on in the first cluster."""
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from labkit import layout, standby, wars
 from rollouts import PASSED, push
 from two_clusters import whole
 
-PAGE = REPOSITORY / "docs/standby.md"
+PAGE = REPOSITORY / "docs/reference/standby.md"
 HERE = "/root/standby"
 UNIT = "jettyfleet-coordinator"
 SETTINGS = "/root/.config/jettyfleet/client.conf"

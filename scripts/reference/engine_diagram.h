@@ -1,6 +1,6 @@
 // Draws the beginning of docs/architecture/engine.md from the table of procedures.
-#ifndef JETTYFLEET_DOCS_ENGINE_DIAGRAM_H_
-#define JETTYFLEET_DOCS_ENGINE_DIAGRAM_H_
+#ifndef JETTYFLEET_SCRIPTS_REFERENCE_ENGINE_DIAGRAM_H_
+#define JETTYFLEET_SCRIPTS_REFERENCE_ENGINE_DIAGRAM_H_
 
 #include <string>
 
@@ -11,4 +11,4 @@ std::string EngineDiagram();
 
 }  // namespace jettyfleet
 
-#endif  // JETTYFLEET_DOCS_ENGINE_DIAGRAM_H_
+#endif  // JETTYFLEET_SCRIPTS_REFERENCE_ENGINE_DIAGRAM_H_

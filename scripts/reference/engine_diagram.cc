@@ -1,4 +1,4 @@
-#include "docs/engine_diagram.h"
+#include "scripts/reference/engine_diagram.h"
 
 #include <cstddef>
 #include <iterator>

@@ -1,8 +1,8 @@
-// Prints docs/checks.md.
+// Prints docs/reference/checks.md.
 #include <iostream>
 
 #include "coordinator/check/judge.h"
-#include "docs/checks_page.h"
+#include "scripts/reference/checks_page.h"
 
 int main() {
   std::cout << jettyfleet::ChecksPage(jettyfleet::ListOfChecks());

@@ -1,4 +1,4 @@
-#include "docs/checks_page.h"
+#include "scripts/reference/checks_page.h"
 
 #include <map>
 
@@ -111,7 +111,7 @@ If one of these is missing, the checks that need it report unknown.
 All nodes are checked at the same time, using only data collected after you started the command. Only one check run per
 cluster is active at a time. If a run is in progress, new commands wait and share the next run's results.
 
-The rest of this page lists every check. It is generated from the code: `scripts/print-checks > docs/checks.md`.
+The rest of this page lists every check. It is generated from the code: `run scripts/print-reference`.
 )md";
 
 const std::map<std::string, std::string>& Areas() {

@@ -1,7 +1,7 @@
 // Prints the diagram with which docs/architecture/engine.md begins.
 #include <iostream>
 
-#include "docs/engine_diagram.h"
+#include "scripts/reference/engine_diagram.h"
 
 int main() {
   std::cout << jettyfleet::EngineDiagram();
