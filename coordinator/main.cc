@@ -169,6 +169,12 @@ int main(int argc, char** argv) {
   give->add_option("user", user)->required();
   CLI11_PARSE(app, argc, argv);
   SetUpLog(debug);
+  const auto config = app.get_config_ptr()->as<std::string>();
+  // Without its settings the coordinator would run without its access file.
+  if (std::error_code error; app.get_subcommands().empty() && std::filesystem::is_symlink(config, error) &&
+                             !std::filesystem::exists(config, error)) {
+    return Fail(absl::StrCat(config, " is a symbolic link that leads nowhere; restore its target, or remove the link"));
+  }
   if (app.count("--pki") == 0) settings.pki = FindPki(kOwnPki, settings.pki);
   if (is_set_up->parsed()) return IsSetUp(settings);
   if (give->parsed()) {
@@ -180,7 +186,7 @@ int main(int argc, char** argv) {
     }
     return 0;
   }
-  if (complete->parsed()) return AddFilesToBackup(backup, settings, app.get_config_ptr()->as<std::string>());
+  if (complete->parsed()) return AddFilesToBackup(backup, settings, config);
   if (restore->parsed()) {
     RestoreCommand command = {backup, "", [] { return CheckUnitStopped(kOwnUnit); },
                               absl::StrCat(kSettingsDirectory, "/authority")};

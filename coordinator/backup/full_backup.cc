@@ -1,6 +1,7 @@
 #include "coordinator/backup/full_backup.h"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -27,6 +28,8 @@ namespace {
 constexpr char kBackupNameFormat[] = "%Y-%m-%dT%H%M%SZ";
 constexpr char kSettingsFile[] = "/settings.tar";
 constexpr absl::Duration kTarTimeout = absl::Minutes(5);
+constexpr std::size_t kMaxTarOutputBytes = 4 << 20;
+constexpr int kMaxSettingsDepth = 16;
 
 std::string JournalIn(const std::string& directory) { return absl::StrCat(directory, "/", kDatabaseFileName); }
 
@@ -58,23 +61,55 @@ absl::Status CheckCoordinatorRunsIn(const std::string& state_directory) {
                                                     "; run this as root on the host where the coordinator is running"));
 }
 
-absl::Status RunTar(const std::vector<std::string>& argv, const std::string& file) {
-  const CommandOutput tar = RunCommand(argv, kTarTimeout);
+absl::Status RunTar(const std::vector<std::string>& argv, const std::string& file, const std::string& input = "") {
+  const CommandOutput tar = RunCommand(argv, kTarTimeout, kMaxTarOutputBytes, {.text = input, .environment = {}});
   if (!tar.status.ok() || tar.exit_code == 0) return tar.status;
   return absl::UnavailableError(absl::StrCat(file, ": ", tar.err.substr(0, tar.err.find('\n'))));
 }
 
+// Beside the CA's key, any file but the CA's records may be a copy of that key.
+bool MayHoldKeyOfCa(const std::filesystem::path& path) {
+  const std::string name = path.filename();
+  if (absl::StrContains(name, "ca-key")) return true;
+  const bool is_record = name == "ca.pem" || name == "issued" || name == "denied";
+  return !is_record && VersionOf(path.parent_path() / "ca-key.pem").there;
+}
+
+// Appends `path` and what is below it to `list`, as tar reads it. Sites link their settings to a repository or to
+// another disk, so a link stands for what it leads to. Root does not follow another user's link.
+absl::Status ListSettings(const std::filesystem::path& path, const BackupSources& sources, int depth,
+                          std::string* list) {
+  struct stat about = {};
+  if (lstat(path.c_str(), &about) != 0) return absl::OkStatus();
+  if (MayHoldKeyOfCa(path) || absl::c_linear_search(sources.excluded_settings, path.string())) return absl::OkStatus();
+  const bool is_foreign_link = S_ISLNK(about.st_mode) && about.st_uid != geteuid();
+  if (is_foreign_link || stat(path.c_str(), &about) != 0 || depth > kMaxSettingsDepth) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(path.string(),
+                     ": cannot be saved, because this link is not root's, leads nowhere or forms a loop; correct or "
+                     "remove it"));
+  }
+  if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) return absl::OkStatus();
+  absl::StrAppend(list, path.relative_path().string(), absl::string_view("\0", 1));
+  if (!S_ISDIR(about.st_mode)) return absl::OkStatus();
+  for (const std::filesystem::path& entry : PathsIn(path)) {
+    if (absl::Status listed = ListSettings(entry, sources, depth + 1, list); !listed.ok()) return listed;
+  }
+  return absl::OkStatus();
+}
+
 absl::Status SaveSettings(const BackupSources& sources, const std::string& file) {
+  std::string list;
+  for (const std::string& path : sources.settings) {
+    if (!absl::StartsWith(path, "/")) continue;
+    if (absl::Status listed = ListSettings(path, sources, 0, &list); !listed.ok()) return listed;
+  }
   // The file gets its mode before it gets the coordinator's key.
   if (absl::Status made = WriteNewFile(file, "", 0600); !made.ok()) return made;
-  std::vector<std::string> argv = {"tar",           "--create",           "--force-local",        "--file=" + file,
-                                   "--directory=/", "--hard-dereference", "--exclude=ca-key.pem", "--anchored"};
-  for (const std::string& path : sources.excluded_settings) argv.push_back("--exclude=" + path.substr(1));
-  argv.insert(argv.end(), {"--files-from=/dev/null", "--"});
-  for (const std::string& path : sources.settings) {
-    if (absl::StartsWith(path, "/") && VersionOf(path).there) argv.push_back(path.substr(1));
-  }
-  if (absl::Status packed = RunTar(argv, file); !packed.ok()) return packed;
+  const std::vector<std::string> argv = {"tar",           "--create",      "--force-local",      "--file=" + file,
+                                         "--directory=/", "--dereference", "--hard-dereference", "--no-recursion",
+                                         "--null",        "--files-from=-"};
+  if (absl::Status packed = RunTar(argv, file, list); !packed.ok()) return packed;
   const absl::StatusOr<UniqueFd> written = OpenRegularFile(file);
   if (!written.ok()) return written.status();
   return fsync(written->get()) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, file);
@@ -127,11 +162,11 @@ absl::StatusOr<std::string> FindFullBackup(const std::string& directory) {
 
 absl::Status RestoreSettings(const std::string& backup, std::ostream& out) {
   const std::string file = backup + kSettingsFile;
-  std::vector<std::string> argv = {"tar", "--force-local", "--file=" + file, "--directory=/"};
+  std::vector<std::string> argv = {"tar", "--force-local", "--file=" + file, "--directory=/", "--dereference"};
   argv.emplace_back("--compare");
   const CommandOutput compared = RunCommand(argv, kTarTimeout);
   argv.back() = "--extract";
-  argv.emplace_back("--skip-old-files");
+  argv.insert(argv.end(), {"--skip-old-files", "--keep-directory-symlink"});
   if (absl::Status unpacked = RunTar(argv, file); !unpacked.ok()) return unpacked;
   std::set<std::string> kept;
   for (absl::string_view line : absl::StrSplit(compared.out, '\n')) {

@@ -80,6 +80,26 @@ TEST_F(FullBackupTest, MissingSettingsComeBackExceptTheKeyOfTheCaAndTheAgentsFil
   EXPECT_THAT(out_.str(), HasSubstr("differs: " + etc_ + "/notify.conf"));
 }
 
+TEST_F(FullBackupTest, LinkedSettingsAreSavedThemselvesAndCopiesOfTheKeyAreNot) {
+  const std::string repository = directory_ / "repository";
+  std::filesystem::rename(etc_ + "/authority", repository);
+  std::filesystem::create_symlink(repository, etc_ + "/authority");
+  std::filesystem::create_symlink(repository + "/ca.pem", etc_ + "/access.yaml");
+  for (const std::string& copy : {repository + "/spare.tgz", etc_ + "/ca-key.pem.orig"}) std::ofstream(copy) << "key";
+  ASSERT_TRUE(MakeBackup().ok());
+  ASSERT_TRUE(RestoreSettings(*FindFullBackup(backups_), out_).ok());
+  EXPECT_TRUE(std::filesystem::is_symlink(etc_ + "/authority") && std::filesystem::is_symlink(etc_ + "/access.yaml"));
+  EXPECT_THAT(out_.str(), testing::Not(HasSubstr("differs")));
+
+  std::filesystem::remove_all(repository);
+  EXPECT_THAT(std::string(MakeBackup().message()), HasSubstr("leads nowhere"));
+  std::filesystem::remove_all(etc_);
+  ASSERT_TRUE(RestoreSettings(*FindFullBackup(backups_), out_).ok());
+  EXPECT_THAT(FilesIn(etc_), testing::ElementsAre("access.yaml", "authority", "notify.conf"));
+  EXPECT_THAT(FilesIn(etc_ + "/authority"), testing::ElementsAre("ca.pem"));
+  EXPECT_EQ(Content(etc_ + "/access.yaml"), "saved");
+}
+
 TEST_F(FullBackupTest, ArchivesAreAddedToThoseThatWerePushedSince) {
   Push(state_, "1");
   ASSERT_TRUE(MakeBackup().ok());
