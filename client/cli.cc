@@ -661,7 +661,8 @@ class CommandLine {
     CLI::App* const back = AddAboutRollout(
         rollout, "rollback", "Roll back to the release that each node had before a rollout, even if no node is serving",
         RunRolloutRollback, DefaultRollout::kDeploymentInEffect);
-    back->add_flag("--force", given_.force, "Roll back even a version that was pushed with --cannot-go-back");
+    back->add_flag("--force", given_.force,
+                   "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
     AddWhy(back, false);
     AddDetach(back);
   }

@@ -63,7 +63,8 @@ void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments
   command.add_option("--to", deploy->to,
                      "The version or checksum to roll back to (default: the one before the latest deployment)");
   command.add_option("--resource", arguments->resource, "The resource; optional if only one has deployments");
-  command.add_flag("--force", arguments->force, "Roll back even a version that was pushed with --cannot-go-back");
+  command.add_flag("--force", arguments->force,
+                   "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
   command.add_option("--why", arguments->why, "The reason, for the journal");
   AddJunitFile(command, deploy);
 }

@@ -109,7 +109,8 @@ std::optional<SmokeTestPlan> DueSmokeTest(const Operation& operation, const v1::
   const v1::DrillSpec& spec = operation.spec;
   const bool is_suspect = operation.policy.runs_smoke_tests() && IsSuspect(spec, node);
   if (!is_suspect && !TestsEveryNode(operation)) return std::nullopt;
-  const bool has_new_release = (operation.policy.changes_release() || is_suspect) && !spec.rollout().goes_back();
+  const bool goes_back = spec.rollout().goes_back() || !spec.rollout().rolls_back().empty();
+  const bool has_new_release = (operation.policy.changes_release() || is_suspect) && !goes_back;
   std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, has_new_release);
   if (plan.has_value() && operation.policy.changes_release()) plan->test.set_version(spec.rollout().version());
   return plan;

@@ -111,6 +111,19 @@ void FillKindsOfTargets(const v1::ListOperationsResponse& earlier, const v1::Res
   ForEachPart(spec->mutable_rollout(), [&kinds](v1::RolloutPart& part) { part.set_kind(kinds[part.target()]); });
 }
 
+// The cluster's release rule allows every release that a node serves, and is not part of a backup.
+bool IsReplacedByUnknownRelease(const Operation& rollout, const ClusterView& view) {
+  const v1::Deployment* const deployment = FindBy(view.deployments, &v1::Deployment::operation_id, rollout.id);
+  const HostView* const dc = DcView(view);
+  if (dc == nullptr || deployment == nullptr || deployment->has_rollback()) return false;
+  if (deployment->state() != v1::OPERATION_STATE_PASSED) return false;
+  return absl::c_any_of(deployment->parts(), [&](const v1::RolloutPart& part) {
+    const v1::ReleaseRuleFact* const rule =
+        FindReleaseRule(*dc, MarkOf(view.description, deployment->resource(), part.target()));
+    return rule != nullptr && !rule->allowed().empty() && !absl::c_linear_search(rule->allowed(), part.sha256());
+  });
+}
+
 }  // namespace
 
 void RolloutDesk::Resolve(v1::DrillSpec spec, const std::string& holder, Resolved resolved) {
@@ -403,6 +416,13 @@ void RolloutDesk::RollbackIfAllowed(const v1::RollbackRolloutRequest& request, c
       for (const v1::RolloutPart& part : later.parts()) {
         if (FindBy(own, &v1::RolloutPart::target, part.target()) != nullptr) removed.push_back(part);
       }
+    }
+    if (removed.size() == own.size() && IsReplacedByUnknownRelease(rollout, *view)) {
+      return done(RefusalError(
+          v1::RESULT_CODE_RELEASE_REPLACED,
+          absl::StrCat("the nodes no longer run ", ReleaseWords(rollout.spec.rollout()),
+                       ", and the journal has no later deployment, as after a restore from a backup; deploy the "
+                       "version that you want, or add --force to go to the release before that one")));
     }
   }
   std::string marked = rollout.spec.rollout().cannot_go_back() ? ReleaseWords(rollout.spec.rollout()) : "";

@@ -151,3 +151,19 @@ def test_full_the_nightly_backup_replaces_a_lost_host(lab):
         check(lab.must("ops-01", "jettyfleet", "archive", "list") == stored, "the stored releases differ")
         deployed = lab.jettyfleet("deploy", "saved:4.4", timeout=600)
         check(deployed.code == 0 and lab.versions() == {"4.4"}, str(deployed))
+
+
+def test_full_a_rollback_does_not_skip_a_deployment_that_the_backup_lacks(lab):
+    def deploy(version):
+        lab.put("ops-01", f"/root/app-{version}.war", wars.counter(version))
+        lab.must("ops-01", "jettyfleet", "deploy", f"/root/app-{version}.war", timeout=600)
+
+    with _settings_are_put_back(lab), _reader(lab):
+        deploy("4.5")
+        lab.must("ops-01", "jettyfleet", "backup", "--all", BACKUPS)
+        deploy("4.6")
+        lab.must("ops-01", "sh", "-ec", f"systemctl stop {COORDINATOR}; jettyfleet restore-backup {BACKUPS}; "
+                 f"systemctl start {COORDINATOR}")
+        lab.assert_whole()
+        refused = lab.jettyfleet("rollback")
+        check(refused.code == 4 and lab.versions() == {"4.6"}, str(refused))

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,6 +12,7 @@
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/targets.h"
+#include "coordinator/rolling/smoke/smoke_progress.h"
 #include "coordinator/rolling/spec.h"
 #include "tests/coordinator/rolling/ended_rollout.h"
 #include "tests/coordinator/rolling/healthy_view.h"
@@ -47,6 +49,24 @@ TEST(Rollback, GivesEachChangedNodeWhatItHadNewestFirst) {
   EXPECT_EQ(spec->rollout().on_failure(), v1::ON_FAILURE_STOP);
   EXPECT_EQ(spec->budget().slower_percent(), 0u);
   EXPECT_TRUE(CheckSpec(HealthyView().description, *spec).ok()) << CheckSpec(HealthyView().description, *spec);
+}
+
+TEST(Rollback, ToAReleaseThatHasFailedSendsNoRequestThatNeedsTheNewRelease) {
+  v1::ClusterDescription description = HealthyView().description;
+  v1::SmokeTestDescription* const test = description.mutable_resources(0)->mutable_smoke_test();
+  test->add_requests()->set_path("/cart");
+  v1::HttpRequest* const new_only = test->add_requests();
+  new_only->set_path("/new");
+  new_only->set_new_release_only(true);
+  Operation rollback = OperationFrom(FailedRollout(), Noon());
+  rollback.spec = *RollbackOf(rollback);
+  rollback.spec.mutable_rollout()->add_suspect_nodes("node-01");
+
+  const std::optional<SmokeTestPlan> plan =
+      DueSmokeTest(rollback, description, "node-01", description.resources(0).name());
+  ASSERT_TRUE(plan.has_value());
+  ASSERT_EQ(plan->test.requests_size(), 1);
+  EXPECT_EQ(plan->test.requests(0).path(), "/cart");
 }
 
 TEST(Rollback, ANodeThatWasInQuarantineGetsTheReleaseOfItsPeers) {
