@@ -4,6 +4,7 @@
 #include <filesystem>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/substitute.h"
@@ -58,6 +59,11 @@ std::string Sudo(const SetupSite& site) { return site.is_root ? "" : "sudo "; }
 
 std::string Pki(const SetupSite& site) { return absl::StrCat(Sudo(site), ShellWord(site.program), " pki"); }
 
+// A fleet's name is a host name in certificates, so it cannot have the capitals and underscores that a cluster's can.
+std::string FleetNameFor(const std::string& cluster) {
+  return absl::StrReplaceAll(absl::AsciiStrToLower(cluster), {{"_", "-"}});
+}
+
 absl::Status AddSetupHost(const std::string& cluster, const std::string& destination, bool is_node,
                           std::vector<SetupHost>* hosts) {
   const std::string name = destination.substr(destination.rfind('@') + 1);
@@ -95,7 +101,7 @@ std::vector<SetupStep> CoordinatorSteps(const SetupSite& site) {
       "  fi\n"
       "  $1 init --fleet $2\n"
       "fi",
-      sudo, Pki(site), ShellWord(site.cluster));
+      sudo, Pki(site), ShellWord(FleetNameFor(site.cluster)));
   const std::string start = absl::Substitute(
       "$0test -e /etc/jettyfleet/coordinator/cert.pem || $1 issue --role coordinator --out "
       "/etc/jettyfleet/coordinator\n"

@@ -78,6 +78,11 @@ TEST_F(SetupStepsTest, NoSecondCaIsCreatedBesideACertificate) {
   EXPECT_THAT(result.output, HasSubstr("its CA is not in"));
 }
 
+TEST_F(SetupStepsTest, TheFleetOfAClusterWithCapitalsAndUnderscoresGetsAValidName) {
+  site_.cluster = "Shop_1";
+  EXPECT_THAT(CoordinatorSteps(site_).front().command, HasSubstr("init --fleet shop-1\n"));
+}
+
 TEST_F(SetupStepsTest, APathStaysTextAndIsAddedOnce) {
   std::ofstream(root_ / "etc/jettyfleet/agent.conf") << "node = n1";
   const std::string path = "/opt/it's `touch owned` $(touch owned); %s\\n";
