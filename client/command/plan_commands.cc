@@ -1,3 +1,4 @@
+#include <optional>
 #include <utility>
 
 #include "absl/functional/function_ref.h"
@@ -38,6 +39,16 @@ grpc::Status Describe(Session& session, const Arguments& arguments, v1::Describe
   request.set_stored(arguments.stored);
   request.set_url(arguments.url);
   return session.Call(&FleetStub::Describe, request, response, kUsualPlan);
+}
+
+// Returns nothing if the coordinator cannot be asked, or has no description of that cluster.
+std::optional<std::string> StoredText(Session& session, const std::string& cluster) {
+  Arguments arguments;
+  arguments.cluster = cluster;
+  arguments.stored = true;
+  v1::DescribeResponse response;
+  if (!Describe(session, arguments, &response).ok()) return std::nullopt;
+  return EmitDescription(response.description());
 }
 
 // Yes: it is in `description`, and its text in `file`. Otherwise the reason has been printed.
@@ -122,7 +133,15 @@ ExitCode RunApply(Session& session, const Arguments& arguments) {
     if (std::exchange(announced, status.error_message()) != status.error_message()) {
       PrintError(console, absl::StrCat("waiting: ", announced));
     }
+    const std::optional<std::string> before = StoredText(session, request.description().cluster());
     absl::SleepFor(kApplyRetryPause);
+    const std::optional<std::string> after = StoredText(session, request.description().cluster());
+    if (before.has_value() && after.has_value() && before != after) {
+      return FailWith(console,
+                      "somebody applied another description while this command waited, and it may be newer; compare "
+                      "them with 'jettyfleet plan', and apply again",
+                      kExitRefused);
+    }
     failed = false;
     request.set_request_id(RandomUuid());
     status = session.Read(&FleetStub::Apply, request, kUsualApply, print);

@@ -175,6 +175,9 @@ std::string RenderDeploySummary(const v1::OperationReport& report, absl::Time no
                                   RequestsText(report), "\n");
   if (!HasEnded(report.state())) return text;
   if (!report.reason().empty()) absl::StrAppend(&text, kIndent, Harmless(report.reason()), "\n");
+  for (const v1::Remark& remark : report.coded_remarks()) {
+    if (remark.code() == v1::REMARK_CODE_NODE_FILES) absl::StrAppend(&text, kIndent, Harmless(remark.text()), "\n");
+  }
   if (report.state() == v1::OPERATION_STATE_PASSED) return text;
   if (const std::string rule = RuleText(report); !rule.empty()) absl::StrAppend(&text, kIndent, "rule: ", rule, "\n");
   return absl::StrCat(text, RenderUnitFailures(report, colour));

@@ -399,7 +399,7 @@ absl::Status Scheduler::Pause(const std::string& schedule, const v1::SchedulePau
   if (memory_.schedules().empty() || (!schedule.empty() && Remembered(schedule) == nullptr)) {
     return absl::NotFoundError(absl::StrCat(
         "cluster ", cluster_, schedule.empty() ? " has no schedule" : absl::StrCat(" has no schedule ", schedule),
-        "; schedules in the description: ",
+        memory_.schedules().empty() ? "" : "; schedules in the description: ",
         absl::StrJoin(memory_.schedules(), ", ",
                       [](std::string* out, const Memory& one) { out->append(one.name()); })));
   }

@@ -104,7 +104,9 @@ TEST_F(ScheduleDeskTest, ListsWhatTheCalendarSaysAndKeepsAPauseOverARestart) {
                 HasSubstr("no schedule weekly; schedules in the description: daily"));
   });
   EXPECT_THAT(events_, testing::ElementsAre(": all schedules are paused by operator ada: audit"));
-  ScheduleDesk next({core_, registry_, clock_}, aside_, notes_, 1,
+  // This loop never runs, so nothing that the second desk posts outlives it.
+  CoreLoop idle(clock_);
+  ScheduleDesk next({idle, registry_, clock_}, idle, notes_, 1,
                     {.holder = [](const std::string&) { return std::string(); }});
   ASSERT_TRUE(next.Open([] { return std::vector<OperationNews>(); }).ok());
   v1::ListSchedulesResponse list;
