@@ -23,7 +23,7 @@ names where required. Run it before and after you change a cluster.
 | `--rehash` | recomputes the checksum of every file; takes up to five minutes |
 | `--watch [--interval 10s]` | repeats the checks and prints only changes; keeps running if the coordinator restarts |
 | `--list`, `--explain ID` | `--list` lists all checks; `--explain` explains one check |
-| `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Checks that are silenced or do not apply are reported as skipped |
+| `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Checks that are silenced or do not apply are reported as skipped, and those of severity *info* pass |
 
 | severity | meaning |
 |---|---|
