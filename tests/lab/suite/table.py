@@ -41,7 +41,7 @@ SHAPES = [
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
     Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
-    # No other test can use the lab after the one test of each of the next six rows.
+    # No other test can use the lab after the one test of each of the following rows, up to the years.
     Shape("uninstalled", "--shape uninstalled", ["first_day.*"], labs=1),
     Shape("empty", "--shape empty", ["first_cluster.*"]),
     Shape("two-empty", "--shape empty --nodes 2", ["first_cluster.*"]),
@@ -49,6 +49,7 @@ SHAPES = [
     Shape("shrinking", "--shape spare", ["node_changes.test_full_three_nodes_become_two"]),
     Shape("dead-node", "--shape spare", ["node_changes.test_full_three_nodes_become_two_after_*"]),
     Shape("sbd", "--shape spare", ["node_changes.test_full_a_replaced_node_gets_sbd"]),
+    *(Shape(f"year-{seed}", "--sessions jdbc", [f"year.test_full_seed_{seed}"], labs=1) for seed in range(1, 5)),
     Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
     Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
     Shape("selinux", "--machine node-03 --selinux", ["machines.*_gets_a_release"], labs=1),
