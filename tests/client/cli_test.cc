@@ -375,6 +375,15 @@ TEST_F(CliTest, ApplyTriesAgainOnlyIfItMayWait) {
   EXPECT_EQ(Ask({"apply", "-f", file, "--wait", "1s"}).code, 4);
 }
 
+TEST_F(CliTest, AWaitingApplyDoesNotOverwriteADescriptionThatArrivesMeanwhile) {
+  service().apply_refusals = 1;
+  service().description_keeps_changing = true;
+  const Outcome waited = Ask({"apply", "-f", Write("good.yaml", kGoodYaml), "--wait", "1m"});
+  EXPECT_EQ(waited.code, 4);
+  EXPECT_THAT(waited.err, HasSubstr("somebody applied another description"));
+  EXPECT_EQ(service().apply_refusals, 0) << "the description was sent again";
+}
+
 TEST_F(CliTest, TheStoredDescriptionNeedsNoFile) {
   service().described.mutable_description()->set_cluster("blue");
   EXPECT_EQ(Ask({"plan", "--stored", "blue"}).code, 0);

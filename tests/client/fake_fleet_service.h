@@ -54,6 +54,8 @@ class FakeFleetService final : public v1::FleetService::Service {
   v1::ApplyRequest applied;
   // Apply is refused this many times before it answers with `status`.
   int apply_refusals = 0;
+  // If this is set, every answer of Describe has one node more than the one before.
+  bool description_keeps_changing = false;
   v1::DescribeRequest describe_request;
   v1::RestoreRequest restored;
   v1::GetOperationRequest got;
@@ -86,6 +88,7 @@ class FakeFleetService final : public v1::FleetService::Service {
   grpc::Status Describe(grpc::ServerContext*, const v1::DescribeRequest* request,
                         v1::DescribeResponse* response) override {
     describe_request = *request;
+    if (description_keeps_changing) described.mutable_description()->add_nodes("node-04");
     *response = described;
     return status;
   }
