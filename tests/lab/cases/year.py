@@ -31,7 +31,7 @@ def _sequence(draw, length):
 def _usage(lab):
     units = {"ops-01": "jettyfleet-coordinator", **dict.fromkeys([*lab.nodes, "lb-01"], "jettyfleet-agent")}
     return {(host, what): int(amount) for host, unit in units.items()
-            for what, amount in zip(TOLERANCE, lab.must(host, "sh", "-c", USAGE, unit).split())}
+            for what, amount in zip(TOLERANCE, lab.must(host, "sh", "-c", USAGE, unit).split(), strict=True)}
 
 
 def _check_that_usage_levels_off(samples):
@@ -51,9 +51,9 @@ def _live_through(event, site, draw):
         site.follow_status()
         site.check_releases()
         site.check_documents()
-        felt = visitors.felt()
-    check(not most_harm.exceeded_by(felt), f"{most_harm.exceeded_by(felt)}: {felt['first']}")
-    return felt
+        harm = visitors.felt()
+    check(not most_harm.exceeded_by(harm), f"{most_harm.exceeded_by(harm)}: {harm['first']}")
+    return harm
 
 
 def _live_a_year(lab, seed):
@@ -64,12 +64,12 @@ def _live_a_year(lab, seed):
         for number, event in enumerate(_sequence(draw, lab.rounds or EVENTS_IN_A_YEAR), 1):
             began = time.monotonic()
             try:
-                felt = _live_through(event, site, draw)
+                harm = _live_through(event, site, draw)
             except Failure as failure:
                 raise Failure(f"event {number}, {event.__name__}: {failure}\n{lab.jettyfleet('status')}") from None
             samples.append(_usage(lab))
-            print(f"    {number:2} {event.__name__}: {time.monotonic() - began:.0f} s, {felt['failed']} of "
-                  f"{felt['answers'] + felt['failed']} requests failed, {site.intended}", flush=True)
+            print(f"    {number:2} {event.__name__}: {time.monotonic() - began:.0f} s, {harm['failed']} of "
+                  f"{harm['answers'] + harm['failed']} requests failed, {site.intended}", flush=True)
     _check_that_usage_levels_off(samples)
 
 
