@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "coordinator/rolling/decide.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/sim_world.h"
 
@@ -145,6 +146,28 @@ TEST(WithdrawRelease, TheUpdatedNodeLeavesTheRotationAtTheVerdict) {
     break;
   }
   EXPECT_EQ(world.rollback_outcome(), v1::OPERATION_STATE_PASSED);
+}
+
+TEST(WithdrawRelease, ARollbackToAFailedReleaseStopsAtTheNodeThatIsWorse) {
+  const auto decide = [](Operation operation, const ClusterView& view, OperationInput input, absl::Time now) {
+    *operation.spec.mutable_rollout()->mutable_suspect_nodes() = operation.spec.nodes();
+    operation.policy = PolicyOf(operation.spec);
+    if (!operation.visits.empty() && operation.visits.front().ended) {
+      v1::RealTrafficReport& report = input.traffic.real_traffic.emplace_back();
+      report.set_node(operation.visits.front().node);
+      report.set_verdict(v1::RealTrafficReport::VERDICT_WORSE);
+      report.set_code(v1::RESULT_CODE_BUDGET_EXCEEDED);
+    }
+    return Decide(operation, view, input, now);
+  };
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
+                  .rollout = SimSetup::Rollout::kBack,
+                  .targets = {"node-01", "node-02", "node-03"},
+                  .decide = decide});
+  const v1::OperationEnded end = RunToEnd(&world);
+  EXPECT_EQ(end.code(), v1::RESULT_CODE_BUDGET_EXCEEDED);
+  ASSERT_THAT(NodesTested(world), SizeIs(1));
+  EXPECT_THAT(end.kept_out(), ElementsAre(NodesTested(world).front()));
 }
 
 TEST(WithdrawRelease, NotIfTooFewOthersServe) {

@@ -364,6 +364,7 @@ Procedure RollbackToFailedRelease() {
   procedure.policy.smoke_tests = Policy::SmokeTests::kSuspectNodes;
   procedure.policy.compares_traffic = true;
   procedure.policy.watches_alerts = true;
+  procedure.after_stop.insert(procedure.after_stop.begin(), &kWithdrawReleaseStep);
   return procedure;
 }
 

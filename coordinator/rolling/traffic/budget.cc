@@ -235,7 +235,7 @@ std::string DescribeFailedTestRequests(const v1::TrafficSummary& tests) {
 }
 
 const v1::RealTrafficReport* FindWorseNode(const Operation& operation, const TrafficView& traffic) {
-  if (!operation.policy.has_error_budget) return nullptr;
+  if (!operation.policy.compares_traffic) return nullptr;
   return FindBy(traffic.real_traffic, &v1::RealTrafficReport::verdict, v1::RealTrafficReport::VERDICT_WORSE);
 }
 
