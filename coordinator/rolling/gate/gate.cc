@@ -284,7 +284,7 @@ class Gate : private GateParts {
 
   void JudgeServers(const std::string& name) {
     const std::vector<ServerRef> servers = ServersFor(view_, resource_->name(), name);
-    if (servers.empty() && view_.description.load_balancers_size() > 0) {
+    if (servers.empty() && IsBalanced(view_.description, resource_->name())) {
       Refuse(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY,
              absl::StrCat("no load balancer in the description has a server for node ", name));
     }

@@ -108,6 +108,9 @@ void RemarkOnRouting(const Operation& operation, const ClusterView& view, Remark
   AppendRemark(remarks, v1::REMARK_CODE_NOT_DRAINED, UnseenBalancer(view.description, operation.spec.resource()));
   if (view.description.load_balancers().empty()) {
     AppendRemark(remarks, v1::REMARK_CODE_NOT_DRAINED, "the description has no load balancers, so nothing was drained");
+  } else if (!IsBalanced(view.description, operation.spec.resource())) {
+    AppendRemark(remarks, v1::REMARK_CODE_NOT_DRAINED, "the description has no load balancer for ",
+                 operation.spec.resource(), ", so it was not drained");
   }
   for (const auto& [host, record] : view.hosts_out) {
     if (view.nodes.contains(host)) continue;

@@ -24,6 +24,12 @@ TEST(Gate, IsOpenWhenEverythingIsWell) {
   EXPECT_TRUE(problems.empty()) << Describe(problems);
 }
 
+TEST(Gate, AResourceNeedsNoLoadBalancerBecauseAnotherHasOne) {
+  ClusterView view = HealthyView();
+  view.description.mutable_load_balancers(0)->set_resource("another");
+  EXPECT_TRUE(Judge(view).empty()) << Describe(Judge(view));
+}
+
 TEST(Gate, RefusesToKillAUnitWithoutAMainProcess) {
   ClusterView view = HealthyView();
   const auto judge = [&view](v1::Scenario scenario) {
