@@ -72,6 +72,12 @@ ExitCode RunOne(Session& session, InterruptWatch& interrupts, const v1::DrillSpe
   return code;
 }
 
+// A coordinator from before result codes does not say why it has refused.
+bool LacksRequirement(const v1::SeriesReport::Drill& drill) {
+  return drill.state() == v1::OPERATION_STATE_REFUSED &&
+         (drill.code() == v1::RESULT_CODE_UNSAFE_SETUP || drill.code() == v1::RESULT_CODE_UNSPECIFIED);
+}
+
 // Runs every scenario that `spec` gives consent to, with all else as `spec` says, each a drill with a record of its
 // own; ends with the first that does not pass, and lists what was not run, and why. The drill that is under way goes on
 // without this program; the ones after it do not begin. The exit code is that of the first that did not pass.
@@ -88,8 +94,7 @@ ExitCode RunDrillSeries(Session& session, const v1::DrillSpec& spec) {
       drill->set_reason("an earlier drill did not pass");
     } else {
       code = RunOne(session, interrupts, SpecFor(spec, scenario), drill);
-      if (scenario.may_be_missing && drill->state() == v1::OPERATION_STATE_REFUSED) {
-        // Whatever else it was refused for is said by the next.
+      if (scenario.may_be_missing && LacksRequirement(*drill)) {
         drill->set_skipped(true);
         drill->set_reason(absl::StrCat("skipped: ", drill->reason()));
         code = kExitYes;

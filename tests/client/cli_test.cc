@@ -467,6 +467,19 @@ TEST_F(CliTest, ADryRunStartsNothing) {
   EXPECT_EQ(service().started.request_id(), "") << "none was started";
 }
 
+TEST_F(CliTest, ASeriesSkipsAScenarioOnlyIfTheSiteLacksWhatItNeeds) {
+  for (const auto& [code, exit] : {std::pair(v1::RESULT_CODE_UNSAFE_SETUP, 0), {v1::RESULT_CODE_TOO_FEW_SERVING, 4}}) {
+    service().on_drill = [this, code = code](const v1::DrillSpec& spec) {
+      const bool is_refused = spec.scenario() == v1::SCENARIO_DISK_FULL;
+      service().operation = Report(is_refused ? v1::OPERATION_STATE_REFUSED : v1::OPERATION_STATE_PASSED);
+      if (is_refused) service().operation.set_code(code);
+      service().watched.clear();
+      service().watches = {{service().operation}};
+    };
+    EXPECT_EQ(Ask({"drill", "start", "--scenario", "all"}).code, exit);
+  }
+}
+
 TEST_F(CliTest, EveryMutationHasARequestIdOfItsOwn) {
   service().watches = {{Report(v1::OPERATION_STATE_PASSED)}};
   Ask({"drill", "start", "--scenario", "evict", "--detach"});

@@ -7,6 +7,7 @@
 #include <grpcpp/server_builder.h>
 
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -58,6 +59,7 @@ class FakeFleetService final : public v1::FleetService::Service {
   bool description_keeps_changing = false;
   v1::DescribeRequest describe_request;
   v1::RestoreRequest restored;
+  std::function<void(const v1::DrillSpec&)> on_drill;
   v1::GetOperationRequest got;
   std::vector<v1::WatchOperationRequest> watched;
   std::vector<v1::ListEventsRequest> listed;
@@ -119,6 +121,7 @@ class FakeFleetService final : public v1::FleetService::Service {
                           v1::StartDrillResponse* response) override {
     if (busy_looks > 0) return {grpc::StatusCode::FAILED_PRECONDITION, "d-9 is running"};
     started = *request;
+    if (on_drill) on_drill(request->spec());
     response->set_operation_id("d-1");
     return status;
   }
