@@ -57,6 +57,19 @@ def _describe(lab: Lab, stop_on: str) -> None:
 
 
 @contextlib.contextmanager
+def _starts_slowly(lab: Lab, node: str) -> Iterator[None]:
+    """Keeps an evicted node out for long enough that an alert fires and the coordinator's next query sees it."""
+    folder = "/run/systemd/system/jetty9.service.d"
+    lab.must(node, "mkdir", "-p", folder)
+    lab.write(node, f"{folder}/slow.conf", "[Service]\nExecStartPre=/bin/sleep 12\n")
+    try:
+        lab.must(node, "systemctl", "daemon-reload")
+        yield
+    finally:
+        lab.must(node, "sh", "-c", f"rm {folder}/slow.conf; systemctl daemon-reload")
+
+
+@contextlib.contextmanager
 def _prometheus(lab: Lab) -> Iterator[None]:
     _put_prometheus(lab)
     lab.must("ops-01", "mkdir", "-p", "/run/prom/shop")
@@ -138,9 +151,10 @@ def test_full_a_fix_is_rolled_out_while_its_alert_fires(lab: Lab) -> None:
 
 
 def test_full_the_manuals_query_ignores_the_node_that_is_out(lab: Lab) -> None:
-    drill = ("drill", "start", "--scenario", "evict", "--node", lab.other_than_dc(), *WHY)
+    node = lab.other_than_dc()
+    drill = ("drill", "start", "--scenario", "evict", "--node", node, *WHY)
     example = _queries_of_the_manual()[0]
-    with _prometheus(lab):
+    with _prometheus(lab), _starts_slowly(lab, node):
         for query, code, words in ((example, 0, "PASSED"), (example.split(" unless ")[0], 1, "JettyDown")):
             _describe(lab, query)
             lab.wait_until("JettyDown to clear", lambda: not _returns(lab, 'ALERTS{alertname="JettyDown"}'), 30)
