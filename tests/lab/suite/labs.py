@@ -13,7 +13,8 @@ from suite.worker import NoLab, Try
 
 LAB = CASES.parent / "lab"
 START_S, DOWN_S = 1500.0, 120.0  # The first lab of a shape may have to make its root file system.
-TEST_S, LONG_TEST_S = 900.0, 5400.0
+# The longest tests are those of year.py.
+TEST_S, LONG_TEST_S = 900.0, 9000.0
 ATTEMPTS = 2
 
 
