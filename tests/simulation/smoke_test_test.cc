@@ -8,6 +8,7 @@
 
 #include "absl/strings/match.h"
 #include "coordinator/rolling/decide.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/sim_world.h"
@@ -21,6 +22,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::SizeIs;
+using ::testing::UnorderedElementsAre;
 
 constexpr absl::Duration kDescribed = absl::Seconds(1);
 
@@ -130,6 +132,21 @@ TEST(SmokeTest, AnAbortDoesNotReturnANodeUntested) {
     EXPECT_THAT(NodesTested(world), SizeIs(1));
     EXPECT_THAT(end.kept_out(), SizeIs(is_faulty ? 1 : 0));
   }
+}
+
+TEST(ReleaseAttribute, NamesTheNewReleaseAfterAnAbortDuringTheSwitch) {
+  const auto abort_at_switch = WithInput([](const Operation& operation, OperationInput* input) {
+    if (!operation.visits.empty() && MayHaveChanged(operation, operation.visits[0].node)) input->aborted_by = "test";
+  });
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .decide = abort_at_switch});
+  EXPECT_EQ(RunToEnd(&world).state(), v1::OPERATION_STATE_ABORTED);
+  const auto& nodes = world.cluster().nodes();
+  std::vector<std::string> releases;
+  for (const v1::NodeMark& mark : nodes.begin()->second.releases.begin()->second.nodes()) {
+    EXPECT_EQ(mark.release(), nodes.at(mark.node()).archive) << mark.node();
+    releases.push_back(mark.release());
+  }
+  EXPECT_THAT(releases, UnorderedElementsAre(kSimNew, kSimOld, kSimOld));
 }
 
 TEST(WithdrawRelease, TheUpdatedNodeLeavesTheRotationAtTheVerdict) {

@@ -78,14 +78,12 @@ bool DidLastAttemptSucceed(const std::string& purpose, const Operation& operatio
   return last != nullptr && last->Answered(v1::ActionResult::OUTCOME_DONE);
 }
 
-// Returns true if a failed or aborted operation may still narrow the release rule: it has the cluster's lock, and every
-// node's release attribute is known to be correct.
+// Returns true if a failed or aborted operation may still narrow the release rule: it has the cluster's lock, and knows
+// each node's release. The same write corrects the attribute of a node that was switched just before the stop.
 bool CanNarrowReleaseRuleAfterAbort(const Operation& operation) {
   if (!DidLastAttemptSucceed(AdmitPurpose(operation), operation)) return false;
   for (const std::string& node : operation.nodes) {
-    if (!MayHaveChanged(operation, node)) continue;
-    if (!IsInPlace(operation, node) || !DidLastAttemptSucceed(PurposeOn(operation, node, "release"), operation))
-      return false;
+    if (MayHaveChanged(operation, node) && !IsInPlace(operation, node)) return false;
   }
   return JudgeLock(operation).held;
 }
