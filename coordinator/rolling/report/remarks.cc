@@ -36,6 +36,17 @@ void AppendRemark(RemarkList* remarks, v1::RemarkCode code, const Pieces&... pie
 
 std::string FormatOccurrences(int count) { return absl::StrCat(count, count == 1 ? " time" : " times"); }
 
+const char* ExplainLostSessions(const Operation& operation, const ClusterView& view) {
+  const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
+  const bool has_store = resource != nullptr &&
+                         resource->sessions().store() != v1::SessionsDescription::STORE_UNSPECIFIED &&
+                         resource->sessions().store() != v1::SessionsDescription::STORE_MEMORY;
+  return has_store ? "The description names a session store; check that every node could reach it, and run "
+                     "'jettyfleet check'"
+                   : "Without a session store, Jetty keeps sessions in memory, so they are lost when their node "
+                     "leaves, even if no request fails";
+}
+
 void RemarkOnTestTraffic(const Operation& operation, const ClusterView& view, const v1::TrafficSummary& traffic,
                          RemarkList* remarks) {
   const bool has_lost_sessions = traffic.sessions_lost() + traffic.sessions_regressed() > 0;
@@ -51,8 +62,7 @@ void RemarkOnTestTraffic(const Operation& operation, const ClusterView& view, co
     AppendRemark(
         remarks, v1::REMARK_CODE_SESSIONS, "sessions: ", traffic.sessions_kept(), " kept, ", traffic.sessions_moved(),
         " moved, ", traffic.sessions_regressed(), " regressed, ", traffic.sessions_lost(), " lost. ",
-        has_lost_sessions ? "Without a session store, Jetty keeps sessions in memory, so they are lost when their node "
-                            "leaves, even if no request fails"
+        has_lost_sessions ? ExplainLostSessions(operation, view)
                           : "It is unknown whether sessions created before the coordinator's restart survived");
   }
   if (IncludesRepairs(operation) && traffic.failures() > 0) {

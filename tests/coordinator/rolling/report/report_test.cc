@@ -81,6 +81,11 @@ TEST(Remarks, SayWhatARestartOfTheCoordinatorHasLeftUnchecked) {
   operation.resumes = 1;
   operation.resumed_at = Noon() + absl::Seconds(17);
   EXPECT_TRUE(says("unknown whether sessions created before"));
+
+  traffic.set_sessions_lost(3);
+  EXPECT_TRUE(says("Without a session store"));
+  view.description.mutable_resources(0)->mutable_sessions()->set_store(v1::SessionsDescription::STORE_JDBC);
+  EXPECT_TRUE(says("check that every node could reach it"));
 }
 
 TEST(NodeReport, LeavesOutWhatWasNotSeen) {
