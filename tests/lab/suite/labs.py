@@ -13,8 +13,7 @@ from suite.worker import NoLab, Try
 
 LAB = CASES.parent / "lab"
 START_S, DOWN_S = 1500.0, 120.0  # The first lab of a shape may have to make its root file system.
-# The longest tests are those of year.py.
-TEST_S, LONG_TEST_S = 900.0, 9000.0
+TEST_S, LONG_TEST_S = 900.0, 5400.0
 ATTEMPTS = 2
 
 
