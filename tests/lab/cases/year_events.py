@@ -16,18 +16,14 @@ BAD_RELEASE = harm.errors(5)
 
 
 @contextlib.contextmanager
-def _during_a_deployment(site, draw, start_error=None):
-    """Enters at a random moment of a good deployment, which has to reach all nodes. If the fault keeps Jetty from
-    starting, the output has to show `start_error` from its log, and a second deployment has to pass."""
+def _during_a_deployment(site, draw):
+    """Enters at a random moment of a good deployment, which has to reach all nodes."""
     part = draw.choice(PARTS)
     version, file = site.build(part)
     client = site.lab.start("ops-01", "jettyfleet", "deploy", file)
     time.sleep(draw.uniform(5, 40))
     yield
     printed = "".join(client.communicate(timeout=1200))
-    if start_error and start_error in printed and "rolled back:" in printed:
-        print("      Jetty did not start during the fault, so the release is deployed again", flush=True)
-        printed = site.succeeds("deploy", file)
     check("rolled back:" not in printed and "refused:" not in printed, f"a good release was not deployed: {printed}")
     site.note_deployment(part, version, printed)
 
@@ -142,8 +138,7 @@ def balancer_reboot(site, draw):
 
 
 def database_outage(site, draw):
-    # Jetty gives up on an application whose session store is away at its start.
-    with _during_a_deployment(site, draw, start_error="PSQLException"):
+    with _during_a_deployment(site, draw):
         site.lab.must("ops-01", "systemctl", "stop", "postgresql")
         time.sleep(OUTAGE_SECONDS)
         site.lab.must("ops-01", "systemctl", "start", "postgresql")
