@@ -33,8 +33,8 @@ bool HasStoppedAnswering(const NodeRun& run, const Application& application, con
   if (host == nullptr || host->fresh.http < WatchedSince(context.op)) return false;
   if (!SeenOf(run, application).instance_went_to.empty()) return false;
   if (application.is_own && ServesRelease(context.op, *application.resource, *host) == v1::ANSWER_NO) return true;
-  const bool is_compared =
-      context.op.policy.compares_traffic && UnitActive(*host, *application.resource) == v1::ANSWER_YES;
+  const bool is_compared = context.op.policy.compares_traffic && context.op.policy.has_error_budget &&
+                           UnitActive(*host, *application.resource) == v1::ANSWER_YES;
   return !is_compared && HttpHealthy(*host, *application.resource) == v1::ANSWER_NO;
 }
 
