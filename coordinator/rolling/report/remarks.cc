@@ -41,8 +41,7 @@ const char* ExplainLostSessions(const Operation& operation, const ClusterView& v
   const bool has_store = resource != nullptr &&
                          resource->sessions().store() != v1::SessionsDescription::STORE_UNSPECIFIED &&
                          resource->sessions().store() != v1::SessionsDescription::STORE_MEMORY;
-  return has_store ? "The description names a session store; check that every node could reach it, and run "
-                     "'jettyfleet check'"
+  return has_store ? "The description names a session store; check that every node could reach it"
                    : "Without a session store, Jetty keeps sessions in memory, so they are lost when their node "
                      "leaves, even if no request fails";
 }
