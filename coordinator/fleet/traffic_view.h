@@ -53,6 +53,14 @@ struct SiteProblem {
   std::string figures;
 };
 
+// Describes a period in which a service that all nodes share may have been away. An instance that starts then can stay
+// broken after the service is back.
+struct SiteDisturbance {
+  absl::Time since;
+  absl::Time until;
+  std::string symptom;
+};
+
 // Holds the failures that an operation has caused by taking nodes out, as opposed to those of nodes in rotation.
 struct CostOfAbsence {
   uint64_t test_failures = 0;
@@ -85,6 +93,8 @@ struct TrafficView {
   std::optional<SiteProblem> site_problem;
   // This describes the first site problem that is over. It is empty if there was none.
   std::string earlier_site_problem;
+  // This has the latest disturbance of each application that has had one.
+  std::vector<SiteDisturbance> site_disturbances;
   // The comparisons cover all requests up to this time.
   absl::Time compared_until = absl::InfinitePast();
   // Nodes report an error on their health pages, which a short failure of a shared service would explain. Until this

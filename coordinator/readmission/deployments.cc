@@ -69,6 +69,17 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
   if (RollbackOf(operation).ok() && !operation.spec.rollout().cannot_go_back()) deployment->set_can_roll_back(true);
 }
 
+// Returns true if the resource's unit runs on some node, and has not answered its health check there.
+bool IsAnyInstanceStarting(const ClusterView& view, const std::string& name) {
+  const v1::ResourceDescription* const resource = FindResource(view, name);
+  return resource != nullptr && absl::c_any_of(view.nodes, [resource](const auto& node) {
+           const HostView& host = node.second;
+           const v1::HttpFact* const http = HttpOf(host, *resource);
+           return UnitOf(host, *resource) != nullptr && UnitActive(host, *resource) != v1::ANSWER_NO &&
+                  (http == nullptr || http->status() == 0);
+         });
+}
+
 bool HasEndedAfter(const Operation& rollout, const v1::Deployment& deployment) {
   return deployment.resource() == rollout.spec.resource() && deployment.operation_id() != rollout.id &&
          FromProto(deployment.ended_at()) > rollout.ended_at;
@@ -174,14 +185,14 @@ v1::NextStep MakeStep(std::string command, std::string effect) {
   return step;
 }
 
-v1::NextStep StepToEndDeployment(const std::string& cluster, const v1::Deployment& deployment, bool has_failed_node) {
+v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& deployment, bool has_failed_node) {
   if (IsUnderWay(deployment.state()) || IsUnderWay(deployment.rollback().state())) return {};
   const std::string& id = deployment.operation_id();
   const bool is_inconclusive =
       deployment.state() == v1::OPERATION_STATE_FAILED && !deployment.has_failed() && !deployment.has_rollback();
   if (is_inconclusive && deployment.can_resume()) {
     // A node that is still starting returns by itself, and both commands would stop it.
-    if (has_failed_node) return {};
+    if (has_failed_node && IsAnyInstanceStarting(view, deployment.resource())) return {};
     return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
   }
   if (!IsRolledBack(deployment) && (deployment.can_roll_back() || deployment.has_rollback())) {
@@ -192,7 +203,7 @@ v1::NextStep StepToEndDeployment(const std::string& cluster, const v1::Deploymen
     return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
   }
   const bool needs_fix = has_failed_node || deployment.has_failed();
-  std::string command = absl::StrCat("jettyfleet rollout start ", cluster);
+  std::string command = absl::StrCat("jettyfleet rollout start ", view.cluster);
   for (const v1::RolloutPart& part : deployment.parts()) {
     absl::StrAppend(&command, " --archive ", part.name(), ":", needs_fix ? "VERSION" : part.version());
   }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "coordinator/fleet/view.h"
 #include "coordinator/rolling/model/operation.h"
 #include "proto/fleet.pb.h"
 #include "proto/holds.pb.h"
@@ -37,7 +38,7 @@ v1::NextStep MakeStep(std::string command, std::string effect);
 
 // Returns the command that leaves the cluster with one good release after the deployment has stopped. It is empty while
 // the deployment or its rollback runs. `has_failed_node` says that its release keeps a node in quarantine.
-v1::NextStep StepToEndDeployment(const std::string& cluster, const v1::Deployment& deployment, bool has_failed_node);
+v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& deployment, bool has_failed_node);
 
 }  // namespace jettyfleet
 

@@ -145,7 +145,7 @@ v1::NextStep ChooseNextStep(const ClusterView& view, const v1::ClusterStatus& st
       continue;
     const std::string absent = AbsentNodeWithRelease(view, release.deployment());
     if (!absent.empty()) return StepToReturn(view, absent);
-    return StepToEndDeployment(view.cluster, release.deployment(), HasNodeWithFailedRelease(view, release.resource()));
+    return StepToEndDeployment(view, release.deployment(), HasNodeWithFailedRelease(view, release.resource()));
   }
   for (const v1::QuarantinedNode& quarantine : view.quarantined) {
     if (quarantine.next_command().empty() || IsWithAPerson(view, quarantine.node())) continue;

@@ -23,16 +23,16 @@ const v1::Deployment* DeploymentOf(const v1::NodeHold& hold, const v1::ClusterHo
   return latest;
 }
 
-std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const std::string& cluster) {
+std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
   if (const v1::Deployment* const deployment = DeploymentOf(hold, state.record)) {
-    return StepToEndDeployment(cluster, *deployment, /*has_failed_node=*/true).command();
+    return StepToEndDeployment(view, *deployment, /*has_failed_node=*/true).command();
   }
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) {
-    return absl::StrCat("jettyfleet rollout start ", cluster, " --archive NAME:VERSION");
+    return absl::StrCat("jettyfleet rollout start ", view.cluster, " --archive NAME:VERSION");
   }
   if (hold.problem().empty()) return "";
-  return absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", cluster);
+  return absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
 }
 
 // A cleared hold is still shown while its leases are being ended, so that nobody takes them for leftovers.
@@ -52,7 +52,7 @@ v1::QuarantinedNode Summarize(const v1::NodeHold& hold, const HoldState& state, 
   quarantine.set_cause(hold.cause());
   quarantine.set_has_new_release(!hold.release().empty());
   quarantine.set_has_clients(hold.is_last_resort());
-  quarantine.set_next_command(CommandToEnd(hold, state, view.cluster));
+  quarantine.set_next_command(CommandToEnd(hold, state, view));
   // `node back` waits for the next problem, so the earlier one is left out during a repeated test.
   if (hold.has_retest_requested_at()) {
     *quarantine.mutable_returns_by() = ToProto(FromProto(hold.retest_requested_at()) + kReturnTimeout);

@@ -183,6 +183,7 @@ void AddDatabaseEvents(Chance* chance, SimSetup* setup) {
   if (!chance->Percent(30)) return;
   setup->outage_after = chance->Between(absl::Seconds(5), absl::Seconds(90));
   setup->outage_lasts = chance->Between(absl::Seconds(1), absl::Seconds(12));
+  setup->start_needs_database = chance->Percent(50);
 }
 
 FeatureSet FeaturesExercised(SimWorld* world) {

@@ -120,6 +120,8 @@ struct SimSetup {
   // The database that all nodes share is away for `outage_lasts`, beginning `outage_after` the start of the run.
   absl::Duration outage_after;
   absl::Duration outage_lasts;
+  // An instance that starts during that outage stays broken until it is started again.
+  bool start_needs_database = false;
   // Every HAProxy has these real clients.
   ClientsSetup clients;
   // This is the operation's budget for cut connections.

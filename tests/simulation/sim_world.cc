@@ -113,6 +113,7 @@ SimWorld::SimWorld(const SimSetup& setup)
   cluster_.start_time = setup.start_time;
   cluster_.migrating_archive = kSimNew;
   cluster_.migration_time = setup.migration_time;
+  cluster_.start_needs_database = setup.start_needs_database;
   if (setup.archive_is_bad) cluster_.bad_archives.insert(kSimNew);
   if (setup.archive_is_faulty) {
     cluster_.faulty_archives.insert(kSimNew);

@@ -5,7 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/strip.h"
 #include "tests/simulation/checker.h"
+#include "tests/simulation/sim_operator.h"
 #include "tests/simulation/sim_world.h"
 
 namespace jettyfleet {
@@ -54,6 +56,41 @@ TEST(Verdict, AShortOutageAtAnyTimeOnlyDelaysTheRollout) {
   }
 }
 
+TEST(Verdict, AnInstanceThatAnOutageHasBrokenAtItsStartIsStartedAgainByFollowingStatus) {
+  int paused = 0;
+  for (absl::Duration after = absl::Seconds(2); after < absl::Seconds(70); after += absl::Seconds(2)) {
+    SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .start_needs_database = true, .has_readmission = true});
+    SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+    world.RunFor(absl::Seconds(3));
+    ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+    world.RunFor(after);
+    world.cluster().SetDatabaseAway(true);
+    world.RunFor(absl::Seconds(10));
+    world.cluster().SetDatabaseAway(false);
+    world.RunFor(absl::Minutes(4));
+    person.BeginFollowingOperation();
+    if (const std::string next = person.NextCommand(); !next.empty()) {
+      ++paused;
+      ASSERT_THAT(next, HasSubstr("rollout resume")) << after;
+      ASSERT_TRUE(person.Run(std::string(absl::StripPrefix(next, "jettyfleet "))).ok()) << after;
+    }
+    world.RunFor(absl::Minutes(4));
+    EXPECT_EQ(person.NextCommand(), "") << after;
+    for (const auto& [name, node] : world.cluster().nodes()) {
+      EXPECT_TRUE(node.serves == kSimNew && world.cluster().Serves(name)) << name << " after " << after;
+    }
+  }
+  EXPECT_GT(paused, 0);
+}
+
+TEST(Verdict, AnOutageBeforeTheStartDoesNotExcuseABadRelease) {
+  const RolloutRun run =
+      RunRolloutOn({.archive_is_bad = true, .outage_after = absl::Seconds(3), .outage_lasts = absl::Seconds(2)});
+  ASSERT_THAT(run.ends, SizeIs(2)) << run.ends[0].reason();
+  EXPECT_THAT(run.ends[0].remark_codes(), Contains(v1::REMARK_CODE_SITE_PROBLEM));
+  EXPECT_EQ(run.ends[1].state(), v1::OPERATION_STATE_PASSED);
+}
+
 TEST(Verdict, ALongOutagePausesTheRolloutWithoutARollback) {
   const RolloutRun run = RunRolloutOn(
       {.outage_after = absl::Seconds(20), .outage_lasts = absl::Minutes(4), .clients = {.requests_per_second = 4}});
@@ -77,6 +114,18 @@ TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {
   EXPECT_THAT(run.ends[0].reason(), HasSubstr("still starting after 10m (--start-deadline)"));
   EXPECT_THAT(run.evicted, SizeIs(1));
   EXPECT_THAT(run.ends[0].kept_out(), ElementsAre(run.evicted[0]));
+}
+
+TEST(Verdict, StatusNamesNoCommandUntilALongStartIsOver) {
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .migration_time = absl::Minutes(12), .has_readmission = true});
+  SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+  world.RunFor(absl::Seconds(3));
+  ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+  world.RunFor(absl::Minutes(11));
+  EXPECT_EQ(world.coordinator().Holder(), "");
+  EXPECT_EQ(person.NextCommand(), "");
+  world.RunFor(absl::Minutes(3));
+  EXPECT_THAT(person.NextCommand(), HasSubstr("rollout resume"));
 }
 
 TEST(Verdict, AReleaseThatAnswersWithAnErrorGetsNoMoreTime) {

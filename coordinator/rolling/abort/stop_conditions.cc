@@ -37,14 +37,33 @@ bool MayFollowFromSiteProblem(v1::ResultCode code) {
   }
 }
 
+// Returns a disturbance during the start of a node that has not been returned to its clients since, or null.
+const SiteDisturbance* DisturbanceOfStart(const std::string& node, const StepContext& context) {
+  for (const NodeRun* const run : context.op.UnderWay()) {
+    const bool has_started = run->entered.contains(v1::NODE_STEP_RESTORE);
+    if (run->node != node || !has_started || run->HasReached(v1::NODE_STEP_LB_READY)) continue;
+    const absl::Time began = run->Entered(v1::NODE_STEP_RESTORE);
+    const absl::Time ended =
+        run->HasReached(v1::NODE_STEP_HTTP_READY) ? run->Reached(v1::NODE_STEP_HTTP_READY) : context.now;
+    for (const SiteDisturbance& disturbance : context.input.traffic.site_disturbances) {
+      if (disturbance.since <= ended && disturbance.until >= began) return &disturbance;
+    }
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code, std::string reason,
                                     const StepContext& context) {
   const TrafficView& traffic = context.input.traffic;
-  const bool is_inconclusive = traffic.site_problem.has_value() && MayFollowFromSiteProblem(code);
+  const SiteDisturbance* const of_start = DisturbanceOfStart(node, context);
+  const bool is_inconclusive =
+      (traffic.site_problem.has_value() || of_start != nullptr) && MayFollowFromSiteProblem(code);
   if (is_inconclusive && code != v1::RESULT_CODE_SITE_PROBLEM && context.op.Touched()) {
-    absl::StrAppend(&reason, "; the entire site had a problem at the time: ", traffic.site_problem->symptom);
+    absl::StrAppend(&reason, "; the entire site had a problem ",
+                    traffic.site_problem.has_value() ? "at the time: " + traffic.site_problem->symptom
+                                                     : "while the node started: " + of_start->symptom);
   }
   v1::StopRequested stop = MakeStop(code, std::move(reason));
   stop.set_node(node);

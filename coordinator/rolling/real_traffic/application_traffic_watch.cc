@@ -334,6 +334,8 @@ void ApplicationTrafficWatch::AssessSite(const Operation& operation, const Traff
                             ? RequestCost{references.test_requests + of_site, references.test_failures + of_site}
                             : RequestCost(),
        .test_timeouts = interval.test_timeouts,
+       .lost_sessions = {interval.test_requests, interval.lost_test_sessions},
+       .test_users = interval.test_users,
        .updated_nodes = {updated.requests, updated.cost + of_site},
        .is_before_change = operation.visits.empty() || operation.visits.front().step < v1::NODE_STEP_DRAIN},
       now);

@@ -102,6 +102,7 @@ ProbeShare ProbeShareBetween(const ProbeCounts& before, const ProbeCounts& now, 
   share.failures = Growth(before.total.failures(), now.total.failures());
   share.status_4xx = Growth(FailuresWith4xx(before.total), FailuresWith4xx(now.total));
   share.timeouts = Growth(TimeoutsOf(before.total), TimeoutsOf(now.total));
+  share.lost_sessions = Growth(before.total.sessions_lost(), now.total.sessions_lost());
   share.usual_ms = now.total.p50_us() / 1000.0;
   AddRequestsPlacedByCookies(before, now, servers, &share);
   if (DoResponsesNameNodes(now.total, nodes)) ReplaceAnswersByNamedOnes(before, now, &share);

@@ -36,6 +36,7 @@ struct ProbeShare {
   double failures = 0;
   double status_4xx = 0;
   double timeouts = 0;
+  double lost_sessions = 0;
   // This is the probe's typical response time.
   double usual_ms = 0;
   // This has the requests whose node is known, from the response's text or from the user's cookies.

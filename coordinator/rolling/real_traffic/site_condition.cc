@@ -31,10 +31,15 @@ std::string PartOf(const RequestCost& failures) {
 }  // namespace
 
 void SiteCondition::Add(const Interval& interval, absl::Time now) {
-  if (interval.is_before_change) usual_errors_.Add(interval.errors);
+  if (interval.is_before_change) {
+    usual_errors_.Add(interval.errors);
+    usual_lost_sessions_.Add(interval.lost_sessions);
+  }
   recent_.push_back({interval, now, /*is_usual=*/!problem_.has_value()});
   for (; absl::AbsDuration(now - recent_.front().at) >= kRecentTime; recent_.pop_front()) {
     const TimedInterval& old = recent_.front();
+    const bool was_disturbed = disturbance_.has_value() && old.at <= disturbance_->until;
+    if (!old.is_before_change && !was_disturbed) usual_lost_sessions_.Add(old.lost_sessions);
     if (!old.is_usual) continue;
     if (!old.is_before_change) usual_errors_.Add(old.errors);
     usual_test_failures_.Add(old.test_failures);
@@ -44,7 +49,13 @@ void SiteCondition::Add(const Interval& interval, absl::Time now) {
     if (!one.is_before_change) sum.errors.Add(one.errors);
     sum.test_failures.Add(one.test_failures);
     sum.test_timeouts += one.test_timeouts;
+    sum.lost_sessions.Add(one.lost_sessions);
     sum.updated_nodes.Add(one.updated_nodes);
+  }
+  // Jetty answers with a new session while its store is away. A node that leaves costs each user one session at most.
+  if (interval.lost_sessions.cost > 0 && sum.lost_sessions.cost > interval.test_users &&
+      IsFarBeyondUsual(sum.lost_sessions, usual_lost_sessions_)) {
+    NoteDisturbance("test requests keep losing their sessions", now);
   }
   // Going on is then the cure, as when a migration has broken the old release.
   const bool only_old_release_fails =
@@ -71,9 +82,18 @@ void SiteCondition::AddFailingMajority(const std::vector<std::string>& failing, 
 void SiteCondition::Note(std::string symptom, std::string figures, absl::Time now) {
   for (TimedInterval& interval : recent_) interval.is_usual = false;
   last_symptom_at_ = now;
+  NoteDisturbance(symptom, now);
   if (!problem_.has_value()) problem_ = {.since = now, .symptom = symptom};
   // The first symptom stays, so that the text of the wait does not change every second.
   if (problem_->symptom == symptom) problem_->figures = std::move(figures);
+}
+
+void SiteCondition::NoteDisturbance(std::string symptom, absl::Time now) {
+  if (!disturbance_.has_value() || absl::AbsDuration(now - disturbance_->until) >= kCalmTime) {
+    // A symptom sums up the recent time, at whose beginning the cause may already have been there.
+    disturbance_ = {.since = now - kRecentTime, .symptom = std::move(symptom)};
+  }
+  disturbance_->until = now;
 }
 
 void SiteCondition::EndIfCalm(absl::Time now) {

@@ -21,6 +21,9 @@ class SiteCondition {
     RequestCost errors;
     RequestCost test_failures;
     double test_timeouts = 0;
+    // These are the sessions that the probe's `test_users` have lost on any node.
+    RequestCost lost_sessions;
+    double test_users = 0;
     // This has the failures of both kinds on the updated nodes.
     RequestCost updated_nodes;
     // No node has been touched yet, so real clients' errors are usual, however many there are.
@@ -35,6 +38,9 @@ class SiteCondition {
   const std::optional<SiteProblem>& problem() const { return problem_; }
   // Describes the first problem that is over, or returns "".
   const std::string& earlier_problem() const { return earlier_problem_; }
+  // Returns the latest problem, or the latest time in which sessions were lost again and again. The latter holds no
+  // operation up, because two releases that cannot read each other's sessions look the same.
+  const std::optional<SiteDisturbance>& disturbance() const { return disturbance_; }
 
  private:
   struct TimedInterval : Interval {
@@ -43,11 +49,14 @@ class SiteCondition {
   };
 
   void Note(std::string symptom, std::string figures, absl::Time now);
+  void NoteDisturbance(std::string symptom, absl::Time now);
   void EndIfCalm(absl::Time now);
 
   std::deque<TimedInterval> recent_;
   RequestCost usual_errors_;
   RequestCost usual_test_failures_;
+  RequestCost usual_lost_sessions_;
+  std::optional<SiteDisturbance> disturbance_;
   std::optional<SiteProblem> problem_;
   absl::Time last_symptom_at_ = absl::InfinitePast();
   std::string earlier_problem_;

@@ -60,6 +60,9 @@ struct TrafficInterval {
   double test_requests = 0;
   double test_failures = 0;
   double test_timeouts = 0;
+  // The probe has `test_users` simulated users, who have lost this many sessions.
+  double lost_test_sessions = 0;
+  double test_users = 0;
   // If this is false, the interval has only the counts of the test traffic.
   bool has_real_counts = false;
   // These are false if an agent is too old to report 4xx and response times, or 3xx.

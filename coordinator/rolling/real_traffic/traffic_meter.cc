@@ -135,6 +135,8 @@ std::optional<TrafficInterval> TrafficMeter::Read(const ClusterView& view, const
   interval.test_requests = probe.requests;
   interval.test_failures = probe.failures;
   interval.test_timeouts = probe.timeouts;
+  interval.lost_test_sessions = probe.lost_sessions;
+  interval.test_users = std::ssize(traffic.users);
   for (const std::string& node : nodes) interval.nodes.try_emplace(node);
   AddPlacedTestRequests(probe, &interval);
 

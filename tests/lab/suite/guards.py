@@ -25,6 +25,7 @@ GUARDS = {
     "clients": "coordinator/rolling/real_traffic coordinator/rolling/abort agent/inspect/evidence",
     "clocks": "coordinator/core coordinator/schedule coordinator/server/schedule agent/link",
     "configuration": f"{RELEASES} agent/configuration common/configuration",
+    "database": f"{ENGINE} coordinator/readmission coordinator/probe",
     "defaults": f"{RELEASES} client common/render coordinator/probe",
     "deploy": f"{RELEASES} client common/render coordinator/claim coordinator/readmission docs/ci.md",
     "drivers": "agent/driver agent/sockets deploy/balancers coordinator/fleet common/render",

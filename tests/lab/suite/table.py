@@ -32,7 +32,7 @@ SHAPES = [
     Shape("several", "--shape several", ["several.*", APPLY, EVICT, *ROLLOUTS]),
     Shape("two-balancers", "--load-balancers 2", [EVICT, "routes.test_what_somebody_did_to_one_*", "two_balancers.*"],
           labs=1),
-    Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, EVERY_SCENARIO, *ROLLOUTS]),
+    Shape("jdbc", "--sessions jdbc", ["sessions.*", APPLY, EVERY_SCENARIO, *ROLLOUTS, "database.*"]),
     Shape("redis", "--sessions redis", ["sessions.*"], labs=1),
     Shape("session-files", "--sessions file", [APPLY], labs=1),
     Shape("two-clusters", "--nodes 2 --clusters 2 --sessions jdbc", ["two_clusters.*", "standby.*"], labs=1),

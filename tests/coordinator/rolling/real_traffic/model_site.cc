@@ -241,6 +241,7 @@ void ModelSite::RunSecond() {
     }
     time_sums_[0].assign(nodes_.size(), 0);
   }
+  traffic.windows[""].set_sessions_lost(traffic.windows[""].sessions_lost() + lost_test_sessions_per_second);
   const int limit = static_cast<int>(traffic.test_rate_limits["shop"]);
   const int probe_rate = limit > 0 ? std::min(limit, kProbeRequestsPerSecond) : kProbeRequestsPerSecond;
   // The probe goes on for up to 100 ms while HAProxy's counters travel to the coordinator.

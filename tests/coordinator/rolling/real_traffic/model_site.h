@@ -97,6 +97,7 @@ class ModelSite {
   // This counts the requests of clients, not bots, that an updated node has answered with an error, a redirect, only
   // after seconds or not at all.
   int failed = 0;
+  int lost_test_sessions_per_second = 0;
 
  private:
   struct Client {

@@ -177,6 +177,33 @@ TEST(RealTrafficWatch, AFailureOfBothReleasesIsTheSites) {
   EXPECT_TRUE(site.traffic.real_traffic_awaits.has_value()) << "the requests during the outage prove nothing";
 }
 
+TEST(RealTrafficWatch, SessionsThatAreLostAgainAndAgainAreADisturbanceThatHoldsNothingUp) {
+  ModelSite site({});
+  site.UpdateNextNode();
+  const auto lose_sessions = [&site](int seconds) {
+    site.lost_test_sessions_per_second = 20;
+    site.RunSeconds(seconds);
+    site.lost_test_sessions_per_second = 0;
+    EXPECT_FALSE(site.traffic.site_problem.has_value());
+    site.RunSeconds(30);
+  };
+  lose_sessions(1);
+  EXPECT_THAT(site.traffic.site_disturbances, testing::IsEmpty()) << "each user has lost one session";
+
+  lose_sessions(90);
+  ASSERT_THAT(site.traffic.site_disturbances, testing::SizeIs(1));
+  const SiteDisturbance& disturbance = site.traffic.site_disturbances[0];
+  EXPECT_NEAR(absl::ToDoubleSeconds(disturbance.until - disturbance.since), 92, 3);
+}
+
+TEST(RealTrafficWatch, SessionsThatWereAlwaysLostAreNoDisturbance) {
+  ModelSite site({});
+  site.lost_test_sessions_per_second = 30;
+  site.UpdateNextNode();
+  site.UpdateNextNode();
+  EXPECT_THAT(site.traffic.site_disturbances, testing::IsEmpty());
+}
+
 TEST(RealTrafficWatch, AnOutageAtAnyTimeBlamesNoNodeAndHidesNoFault) {
   for (int begins = 0; begins < 130; begins += 3) {
     for (const bool is_last_node_broken : {false, true}) {
