@@ -15,7 +15,7 @@ def test_full_a_node_that_starts_during_an_outage_does_not_roll_a_good_release_b
     lab.harms(harm.errors(OUTAGE_SECONDS))
     version = f"2.{time.time_ns() // 1_000_000}"
     started = lab.rollout_in_background("--archive", push(lab, wars.counter(version), version))
-    node = lab.wait_for_step(started, "UNIT_ACTIVE")
+    node = lab.wait_for_step(started, "PORT_BOUND")
     lab.must("ops-01", "systemctl", "stop", "postgresql")
     try:
         lab.wait_until(f"the application to fail on {node}", lambda: "503" == lab.run(
