@@ -532,7 +532,7 @@ double ApplicationTrafficWatch::RequestsOfRelease() const {
 }
 
 bool ApplicationTrafficWatch::HasReleaseAnsweredLongRequests() const {
-  return absl::c_any_of(comparisons_, [](const NodeComparison& node) { return node.after().slow_answers > 0; });
+  return absl::c_any_of(comparisons_, std::mem_fn(&NodeComparison::has_answered_long_request));
 }
 
 // Returns true once the release has had enough requests, and for longer than the effects of a restart last.

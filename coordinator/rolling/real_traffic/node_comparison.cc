@@ -105,8 +105,11 @@ NodeComparison::NodeComparison(std::string name, const v1::TrafficBudget& budget
   test_times_.emplace(SlownessInTests(before) * tolerance, /*rounding_ms=*/0);
 }
 
-void NodeComparison::Add(const ComparedInterval& interval) {
+void NodeComparison::Add(ComparedInterval interval) {
   if (!problem_.empty()) return;
+  has_answered_long_request_ = has_answered_long_request_ || interval.node.counts.slow_answers > 0;
+  // A slow response shows more clearly on a returned node than on a busy peer, so doubtful ones count in its favour.
+  interval.node.counts.slow_answers = interval.node.certain_slow_answers;
   const RequestCounts& own = interval.node.counts;
   watched_ += interval.length;
   if (own.requests >= 1 || own.status_3xx + own.status_4xx > 0) ++busy_intervals_;
@@ -308,7 +311,7 @@ bool NodeComparison::IsSuspect() const {
 
 bool NodeComparison::HasAnsweredNoLongRequest() const {
   const bool do_others_answer = before_.site.slow_answers + old_nodes_.slow_answers > 0;
-  return do_others_answer && after_.slow_answers <= 0 && open_requests_.Unexplained() >= 1;
+  return do_others_answer && !has_answered_long_request_ && open_requests_.Unexplained() >= 1;
 }
 
 bool NodeComparison::IsSlow() const {

@@ -71,7 +71,7 @@ class NodeComparison {
   NodeComparison(std::string name, const v1::TrafficBudget& budget, const PerSignal<SignalUse>& uses,
                  const TrafficBeforeUpdate& before);
 
-  void Add(const ComparedInterval& interval);
+  void Add(ComparedInterval interval);
   // `failure` says how the node fails its health check, and is empty if it passes.
   void AddHealth(const std::string& failure, bool do_others_fail, absl::Time now);
   // Gives the verdict "worse" for a reason that the caller has found.
@@ -94,6 +94,7 @@ class NodeComparison {
   // Returns true if there is considerable evidence against the node.
   bool IsDoubtful() const { return !DescribeDoubt().empty(); }
   bool FailsHealthCheck() const { return unhealthy_since_ != absl::InfiniteFuture(); }
+  bool has_answered_long_request() const { return has_answered_long_request_; }
   // Returns true if requests such as long polls are open on the node, and it has yet to show that it answers them.
   bool HasAnsweredNoLongRequest() const;
   // Returns true if the node's latest answers are slower than the budget allows.
@@ -152,6 +153,7 @@ class NodeComparison {
   MeanResponseTime own_time_;
   MeanResponseTime old_nodes_time_;
   ComparedInterval::Peers last_peers_ = ComparedInterval::Peers::kOldNodes;
+  bool has_answered_long_request_ = false;
   bool has_real_counts_ = false;
   bool has_details_ = true;
   bool has_3xx_ = true;

@@ -14,14 +14,16 @@ constexpr double kOrdinarySpread = 3;
 
 }  // namespace
 
-bool SlowAnswerDetector::Add(double responses, double time_ms) {
-  if (responses <= 0) return false;
+SlowAnswerDetector::Finding SlowAnswerDetector::Add(double responses, double time_ms) {
+  if (responses <= 0) return Finding::kNone;
   recent_means_ms_.push_back(std::max(0.0, time_ms / responses));
   if (recent_means_ms_.size() > kRecentIntervals) recent_means_ms_.pop_front();
   // The lower quartile is typical even if a slow page is requested in every second interval.
   std::vector<double> sorted(recent_means_ms_.begin(), recent_means_ms_.end());
   std::sort(sorted.begin(), sorted.end());
-  return time_ms - kOrdinarySpread * sorted[sorted.size() / 4] * responses >= kSlowAnswerMs;
+  const double typical_ms = sorted[sorted.size() / 4] * responses;
+  if (time_ms - kOrdinarySpread * typical_ms >= kSlowAnswerMs) return Finding::kCertain;
+  return time_ms - typical_ms >= kSlowAnswerMs ? Finding::kPossible : Finding::kNone;
 }
 
 }  // namespace jettyfleet

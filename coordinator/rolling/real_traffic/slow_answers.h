@@ -9,8 +9,11 @@ namespace jettyfleet {
 // Belongs to one node. A node that is warming up is slow on all requests, which does not count here.
 class SlowAnswerDetector {
  public:
-  // Returns true if the interval's `responses` have together taken seconds longer than the node's recent ones explain.
-  bool Add(double responses, double time_ms);
+  // The more responses a node gives, the more easily their ordinary spread hides a slow one.
+  enum class Finding { kNone, kPossible, kCertain };
+
+  // Returns whether the interval's `responses` have together taken seconds longer than the node's recent ones explain.
+  Finding Add(double responses, double time_ms);
 
  private:
   // These are the mean response times of the latest intervals.

@@ -22,7 +22,7 @@ struct RequestCounts {
   double bound_4xx = 0;
   // This includes requests that got no complete response.
   double status_5xx = 0;
-  // This counts the intervals in which some response of a node took seconds longer than its others.
+  // This counts the intervals in which some response of a node may have taken seconds longer than its others.
   double slow_answers = 0;
   // `time_ms` is the sum of the response times. The subtraction of the test traffic can have made it wrong by
   // `time_error_ms`.
@@ -42,6 +42,8 @@ struct NodeTraffic {
   RequestCounts counts;
   // This exceeds `counts.requests` if it is uncertain which nodes got the probe's requests.
   double requests_at_most = 0;
+  // This part of `counts.slow_answers` is beyond doubt.
+  double certain_slow_answers = 0;
   // This is HAProxy's moving average at the end of the interval.
   double average_ms = 0;
   // This many requests were open at the end of the interval, including WebSockets and downloads.

@@ -193,7 +193,9 @@ void TrafficMeter::AddServerCounts(const CountsByServer& before, const std::vect
     NodeTraffic& node = interval->nodes.at(name);
     // What was typical of a node before its restart is not typical afterwards.
     if (node.is_disabled) slow_answers_by_node_.erase(name);
-    node.counts.slow_answers = slow_answers_by_node_[name].Add(responses, node.counts.time_ms) ? 1 : 0;
+    const SlowAnswerDetector::Finding finding = slow_answers_by_node_[name].Add(responses, node.counts.time_ms);
+    node.counts.slow_answers = finding != SlowAnswerDetector::Finding::kNone ? 1 : 0;
+    node.certain_slow_answers = finding == SlowAnswerDetector::Finding::kCertain ? 1 : 0;
   }
 }
 

@@ -346,6 +346,23 @@ TEST(RealTrafficWatch, AMeanAmongLongPollsIsRightOrMissing) {
   }
 }
 
+TEST(RealTrafficWatch, UploadsThatABusyNodeHidesAreNotHeldAgainstAnIdleOne) {
+  ModelSetup setup = {
+      .nodes = 2,
+      .requests_per_second = 60,
+      .session_requests = 100'000,
+      .bake_seconds = 60,
+      .bot_seconds = 0.6,
+      .seconds_before = 30,
+      .respond = [](const ModelRequest& request) { return ModelResponse{.ms = request.is_from_bot ? 3000.0 : 20.0}; }};
+  EXPECT_EQ(CountStoppedRollouts(setup), 0);
+
+  setup.respond = [](const ModelRequest& request) {
+    return ModelResponse{.ms = request.is_from_bot && request.is_updated && request.chance < 0.5 ? 3000.0 : 20.0};
+  };
+  EXPECT_GE(CountStoppedRollouts(setup), kSeeds * 3 / 4) << "only the new release has slow responses";
+}
+
 TEST(RealTrafficWatch, AMeanIsRightOrMissing) {
   int means = 0;
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
