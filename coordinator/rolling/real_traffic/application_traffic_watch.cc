@@ -62,6 +62,17 @@ const v1::HttpFact* FailedHealthCheck(const ClusterView& view, const v1::Resourc
   return host != nullptr && HttpHealthy(*host, resource) == v1::ANSWER_NO ? HttpOf(*host, resource) : nullptr;
 }
 
+// Returns true if a node has been started but not returned yet, and no load balancer is known to keep clients from it.
+bool MayStartingNodeHaveClients(const Operation& operation, const ClusterView& view, const std::string& resource) {
+  return absl::c_any_of(operation.UnderWay(), [&](const NodeRun* run) {
+    if (!run->entered.contains(v1::NODE_STEP_RESTORE) || run->entered.contains(v1::NODE_STEP_LB_READY)) return false;
+    const std::vector<ServerRef> servers = ServersFor(view, resource, run->node);
+    return servers.empty() || absl::c_any_of(servers, [](const ServerRef& server) {
+             return server.fact == nullptr || server.fact->admin_state() == v1::LbServerFact::ADMIN_STATE_READY;
+           });
+  });
+}
+
 std::string DescribeFailedCheck(const v1::HttpFact* check) {
   if (check == nullptr) return "";
   return check->error().empty() ? absl::StrCat("status ", check->status()) : check->error();
@@ -97,6 +108,7 @@ void ApplicationTrafficWatch::Update(const Operation& operation, const ClusterVi
   roles_ = RolesOfNodes(operation, view, resource_);
   uses_ = UsesOfSignals(operation, FindResource(view, resource_));
   AddReturnedNodes(operation);
+  if (MayStartingNodeHaveClients(operation, view, resource_)) starting_node_had_clients_at_ = now;
   if (AwaitsRepairs(operation)) {
     // Broken nodes are what the operation is about to cure, so their failures hold nothing up.
     site_condition_ = {};
@@ -117,6 +129,11 @@ void ApplicationTrafficWatch::Update(const Operation& operation, const ClusterVi
   }
   if (interval->has_real_counts && counted_for_ == absl::ZeroDuration()) NoteFirstCounts(*interval, view);
   Count(operation, *std::move(interval), now);
+}
+
+std::optional<SiteDisturbance> ApplicationTrafficWatch::LatestDisturbance() const {
+  const std::optional<SiteDisturbance>& latest = site_condition_.disturbance();
+  return latest.has_value() && latest->since > starting_node_had_clients_at_ ? latest : std::nullopt;
 }
 
 void ApplicationTrafficWatch::AddReturnedNodes(const Operation& operation) {

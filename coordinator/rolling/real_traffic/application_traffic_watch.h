@@ -43,6 +43,8 @@ class ApplicationTrafficWatch {
   CostOfAbsence Cost(const Operation& operation) const;
 
   const SiteCondition& site() const { return site_condition_; }
+  // Leaves out a disturbance that a starting node may have caused itself, as after the expiry of its lease.
+  std::optional<SiteDisturbance> LatestDisturbance() const;
   absl::Time compared_until() const { return compared_until_; }
   absl::Time failing_peers_excused_until() const { return failing_peers_excused_until_; }
 
@@ -108,6 +110,7 @@ class ApplicationTrafficWatch {
   bool is_release_proven_ = false;
   MixedReleaseErrors mixed_release_errors_;
   SiteCondition site_condition_;
+  absl::Time starting_node_had_clients_at_ = absl::InfinitePast();
   AbsenceCostCounter absence_cost_;
   // Some node in rotation has reported an error on its health page since this time.
   absl::Time health_pages_fail_since_ = absl::InfiniteFuture();

@@ -65,7 +65,7 @@ void RealTrafficWatch::SetSiteCondition(TrafficView* traffic) const {
   for (const auto& [resource, watch] : watch_by_resource_) {
     if (!traffic->site_problem.has_value()) traffic->site_problem = watch.site().problem();
     if (traffic->earlier_site_problem.empty()) traffic->earlier_site_problem = watch.site().earlier_problem();
-    if (const auto& disturbance = watch.site().disturbance()) traffic->site_disturbances.push_back(*disturbance);
+    if (const auto disturbance = watch.LatestDisturbance()) traffic->site_disturbances.push_back(*disturbance);
     traffic->compared_until = std::min(traffic->compared_until, watch.compared_until());
     traffic->failing_peers_excused_until =
         std::max(traffic->failing_peers_excused_until, watch.failing_peers_excused_until());
