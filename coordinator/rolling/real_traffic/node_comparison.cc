@@ -374,9 +374,12 @@ std::string NodeComparison::DescribeCounts(const CountedSignal& signal) const {
     references.push_back(absl::StrCat(part(peers), " on ", NameOfPeers(last_peers_)));
   }
   if (!before_.is_lost) references.push_back(absl::StrCat(part(before_.site), " on all nodes before the update"));
-  return absl::StrCat("since its update, ", node_, " answered ",
-                      signal.kind == CountedSignal::kSlowAnswers ? "at least " : "", part(after_), " ", signal.outcome,
-                      ", compared with ", absl::StrJoin(references, " and "));
+  // The node's figure has only the responses that were certainly slow, and the others also have those that may have
+  // been.
+  const bool is_slowness = signal.kind == CountedSignal::kSlowAnswers;
+  return absl::StrCat("since its update, ", node_, " answered ", is_slowness ? "at least " : "", part(after_), " ",
+                      signal.outcome, ", compared with ", is_slowness ? "an estimated " : "",
+                      absl::StrJoin(references, " and "));
 }
 
 std::string NodeComparison::DescribeResponseTime(const ResponseTimeComparison& times, const char* kind) const {
