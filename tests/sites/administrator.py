@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shlex
 import subprocess
 
@@ -85,7 +86,12 @@ class Administrator:
     def carries_out(self, operation: Operation) -> Answer:
         name = "jetty-base:" if self._site.settings else "counter:"
         argv = [word.replace("counter:", name) for word in operation.argv]
-        return self.types("jettyfleet", *argv, *self._site.options, "--baseline", "1s", *WHY)
+        answer = self.types("jettyfleet", *argv, *self._site.options, "--baseline", "1s", *WHY)
+        if not self._site.pauses_for or not re.search(self._site.pauses_for, " ".join(answer.text.split())):
+            return answer
+        resume = re.search(r"next: (jettyfleet rollout resume \S+)", self.types("jettyfleet", "status").text)
+        watch = resume and re.search(r"follow it: (.+)", self.types(*resume[1].split()).text)
+        return self.types(*watch[1].split()) if watch else answer
 
     def remedies(self, refused: Answer) -> bool:
         """Types what a refusal advises; if it advises no command, does what its words say, where they are true. False:

@@ -6,7 +6,7 @@ import tarfile
 import zipfile
 
 from lab_hosts import wars
-from site_model import Application
+from site_model import DATABASE_PORT, Application
 
 PAGE = '<%@ page session="{session}" contentType="text/plain" trimDirectiveWhitespaces="true" %>'
 # The judge asks it of each node, whatever jettyfleet was told to ask.
@@ -15,6 +15,10 @@ SLEEPS = "<%! public void jspInit() {{ try {{ Thread.sleep({seconds}000L); }} ca
 WARMS_UP = "<%! int cold = {requests}; %><% Thread.sleep(Math.max(0, cold--)); %>"
 AT_START = """<servlet><servlet-name>first</servlet-name><jsp-file>/first.jsp</jsp-file>
 <load-on-startup>1</load-on-startup></servlet>"""
+CONNECTS = f'new java.net.Socket("ops-01", {DATABASE_PORT}).close();'
+CONNECTS_AT_START = (
+    f"<%! {{ try {{ {CONNECTS} }} catch (java.io.IOException error) {{ throw new IllegalStateException(error); }} }} %>"
+)
 CONFIDENTIAL = """<security-constraint><web-resource-collection><web-resource-name>all</web-resource-name>
 <url-pattern>/*</url-pattern></web-resource-collection><user-data-constraint>
 <transport-guarantee>CONFIDENTIAL</transport-guarantee></user-data-constraint></security-constraint>"""
@@ -30,14 +34,21 @@ def release(application: Application, version: str) -> bytes:
     more = CONFIDENTIAL if application.only_https else ""
     if application.cold_requests:
         files["index.jsp"] += WARMS_UP.format(requests=application.cold_requests).encode()
-    start_seconds = application.start_seconds + (0 if version.startswith("1.") else application.migration_seconds)
-    if start_seconds:
+    if application.needs_database:
+        files["orders.jsp"] = (PAGE.format(session="false") + f"<% {CONNECTS} %>").encode()
+    if at_start := _work_at_start(application, is_first=version.startswith("1.")):
         more += AT_START
-        files["first.jsp"] = SLEEPS.format(seconds=start_seconds).encode()
+        files["first.jsp"] = at_start.encode()
     files["WEB-INF/web.xml"] = files["WEB-INF/web.xml"].replace(
         b"<welcome-file-list>", more.encode() + b"<welcome-file-list>"
     )
     return _zip(files, application, version)
+
+
+def _work_at_start(application: Application, is_first: bool) -> str:
+    seconds = application.start_seconds + (0 if is_first else application.migration_seconds)
+    connects = CONNECTS_AT_START if application.needs_database and not is_first else ""
+    return connects + (SLEEPS.format(seconds=seconds) if seconds else "")
 
 
 def does_not_deploy(application: Application, version: str) -> bytes:

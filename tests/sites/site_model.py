@@ -8,6 +8,7 @@ PORT = 8080
 JETTY_HOME = "/usr/share/jetty9"
 COOKIE = "JFSRV"
 SETTINGS = "start.d/site.ini"
+DATABASE_PORT = 8097  # It is open on ops-01.
 PACKAGE = "site-library"
 # By HTTP, since apt keeps no lists of a file: source.
 SERVES_PACKAGES = """systemctl is-active -q mirror ||
@@ -52,6 +53,7 @@ class Application:
     page_ms: int = 0
     cold_requests: int = 0  # So many first requests for the start page are slow.
     migration_seconds: int = 0  # A release after the first one needs this much longer to start.
+    needs_database: bool = False  # A later release fails to start without it, and so does `orders.jsp` of any release.
     same_times: bool = False  # all entries of all releases have one time, as reproducible builds make them
     megabytes: int = 0  # beside what is needed
 
@@ -173,6 +175,7 @@ class Site:
     # For the judge.
     true_causes: list[Cause] = dataclasses.field(default_factory=list)
     questions: list[Question] = dataclasses.field(default_factory=list)
+    pauses_for: str = ""  # A rollout that names this pattern as its reason may need to be resumed once.
     waits_for_reboot: list[str] = dataclasses.field(default_factory=list)  # nodes
     may_change: list[str] = dataclasses.field(default_factory=list)  # patterns of facts that others change meanwhile
     harm_of_bad_releases: bool = False  # its health page cannot tell one, so that the first clients do

@@ -1,5 +1,5 @@
 """What goes on meanwhile: people who type, tools that tidy, other loads."""
-from site_model import Cause, Meanwhile, Site
+from site_model import DATABASE_PORT, PORT, Cause, Meanwhile, Site
 from traits import trait
 
 
@@ -55,6 +55,37 @@ def visitors_who_get_404(site: Site) -> None:
     visit = f"curl -sk -m 5 -o /dev/null {site.url}$page"
     pick = 'n=$((n + 1)); page=health.jsp; [ $((n % 20)) = 0 ] && page=gone.html'
     site.meanwhile.append(Meanwhile("ops-01", f"n=0; while sleep 0.1; do {pick}; {visit}; done"))
+
+
+@trait()
+def visitors_who_upload(site: Site) -> None:
+    """Among many quick requests, somebody sends a form that takes 3 s about twice a second."""
+    upload = f"curl -sk -m 20 -o /dev/null -d order=7 '{site.url}upload.jsp?wait=3'"
+    site.meanwhile.append(Meanwhile("ops-01", f"while sleep 0.6; do {upload} & done"))
+
+
+@trait(
+    only_for=("rollout",),
+    not_with=dict.fromkeys(
+        ["connections-handed-on", "of-another-team", "checks-that-only-connect", "behind-nginx", "behind-apache"],
+        "this balancer gives out no count of errors, so nothing shows the outage",
+    ),
+)
+def database_is_away_at_a_start(site: Site) -> None:
+    """The database is down while the first node restarts. Orders fail on all nodes, and the new release does not
+    start."""
+    site.application.needs_database = True
+    database = f"python3 -m http.server {DATABASE_PORT}"
+    all_answer = " && ".join(f"curl -s -m 2 -o /dev/null {site.addresses[node]}:{PORT}/" for node in site.runs_on)
+    site.meanwhile += [
+        Meanwhile(
+            "ops-01",
+            f"{database} & while {all_answer}; do sleep 0.2; done; kill $!; "
+            f"until {all_answer}; do sleep 0.2; done; sleep 2; {database}",
+        ),
+        Meanwhile("ops-01", f"sleep 1; while sleep 0.1; do curl -sk -m 5 -o /dev/null {site.url}orders.jsp; done"),
+    ]
+    site.pauses_for = "the entire site had a problem"
 
 
 @trait()
