@@ -48,7 +48,8 @@ class JettyFactsTest : public ::testing::Test {
     unit_.environment = {{"JETTY_HOME", directory_ / "share/"},
                          {"JAVA", "/none/java"},
                          {"JETTY_ARGS", "jetty.state=" + (directory_ / "var/jetty.state")}};
-    unit_.exec_start = {directory_ / "share/bin/jetty.sh", "run"};
+    // Under the name jetty.sh, the script would read the /etc/default/jetty9 of the host that runs the test.
+    unit_.exec_start = {"/etc/init.d/jetty-under-test", "run"};
     unit_.working_directory = directory_ / "share/";
     unit_.facts.add_environment_files()->set_path(directory_ / "etc/default/jetty9");
   }
