@@ -31,6 +31,10 @@ absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::
 absl::Status CheckIsNotSuperseded(const v1::DrillSpec& spec, const std::vector<v1::Deployment>& deployments,
                                   absl::Time now);
 
+// Returns the ID of the latest deployment if it was aborted a moment ago and has no rollback yet, or else "".
+// `jettyfleet rollback` aborts a running deployment with one request, and rolls it back with the next.
+std::string FindJustAbortedDeployment(const std::vector<v1::Deployment>& deployments, absl::Time now);
+
 bool IsUnderWay(v1::OperationState state);
 bool IsRolledBack(const v1::Deployment& deployment);
 

@@ -288,7 +288,14 @@ absl::Status RolloutDesk::Admit(const v1::StartRolloutRequest& request, v1::Star
   if (const absl::Status valid = request.waits() ? CheckSpec(view.description, spec) : absl::OkStatus(); !valid.ok())
     return valid;
   if (const absl::Status newest = CheckIsNotSuperseded(spec, view.deployments, now); !newest.ok()) return newest;
-  return queue_.TakeTurn(spec, request.waits(), claims_.HolderOf(view.cluster), now);
+  std::string holder = claims_.HolderOf(view.cluster);
+  const std::string aborted = FindJustAbortedDeployment(view.deployments, now);
+  // The rollback of an aborted deployment comes before the rollouts that have waited for that deployment.
+  if (holder.empty() && !aborted.empty()) {
+    if (spec.rollout().goes_back()) return absl::OkStatus();
+    if (request.waits()) holder = aborted;
+  }
+  return queue_.TakeTurn(spec, request.waits(), holder, now);
 }
 
 void RolloutDesk::Start(v1::StartRolloutRequest request, v1::StartRolloutResponse* response, Done done) {

@@ -76,8 +76,9 @@ class RolloutDeskTest : public testing::Test {
     return Await(
         [&](RolloutDesk::Done done) { rollouts_.Plan(spec, /*compare_archives=*/false, &plan_, std::move(done)); });
   }
-  absl::Status Start(const v1::DrillSpec& spec) {
+  absl::Status Start(const v1::DrillSpec& spec, bool waits = false) {
     v1::StartRolloutRequest request;
+    request.set_waits(waits);
     request.set_request_id("q-1");
     *request.mutable_spec() = spec;
     return Await([&](RolloutDesk::Done done) { rollouts_.Start(request, &started_, std::move(done)); });
@@ -304,6 +305,37 @@ TEST_F(RolloutDeskTest, ARollbackThatIsAskedFor) {
     EXPECT_EQ(RefusalCodeName(second), "RESULT_CODE_CLUSTER_IN_USE");
   });
 }
+
+class AbortedDeploymentTest : public RolloutDeskTest {
+ protected:
+  AbortedDeploymentTest() {
+    OnCore([this] {
+      clock_.Advance(RolloutQueue::kRefillsWithin);
+      v1::Deployment& aborted = Editable(registry_.Find("c"))->deployments.emplace_back();
+      aborted.set_operation_id("ro-1");
+      aborted.set_state(v1::OPERATION_STATE_ABORTED);
+      *aborted.mutable_ended_at() = ToProto(clock_.WallNow());
+      *queued_.mutable_requested_at() = ToProto(clock_.WallNow() - absl::Minutes(1));
+    });
+  }
+
+  v1::DrillSpec queued_ = App("2");
+};
+
+TEST_F(AbortedDeploymentTest, AQueuedRolloutLeavesTimeForTheRollback) {
+  EXPECT_EQ(RefusalCodeName(Start(queued_, /*waits=*/true)), "RESULT_CODE_NOT_ITS_TURN");
+  OnCore([this] { clock_.Advance(absl::Seconds(5)); });
+  EXPECT_EQ(Start(queued_, /*waits=*/true), absl::OkStatus());
+}
+
+TEST_F(AbortedDeploymentTest, ARollbackToAnEarlierVersionOvertakesTheQueue) {
+  EXPECT_EQ(RefusalCodeName(Start(queued_, /*waits=*/true)), "RESULT_CODE_NOT_ITS_TURN");
+  v1::DrillSpec back = App("2");
+  back.mutable_rollout()->set_goes_back(true);
+  EXPECT_EQ(Start(back, /*waits=*/true), absl::OkStatus());
+}
+
+TEST_F(AbortedDeploymentTest, ARolloutThatDoesNotWaitStartsAtOnce) { EXPECT_EQ(Start(App("2")), absl::OkStatus()); }
 
 TEST_F(RolloutDeskTest, NothingToGoBackToIsNotTheSameAsNotNow) {
   v1::RollbackRolloutRequest request;

@@ -127,6 +127,21 @@ def test_full_five_deployments_keep_their_order_over_a_restart(lab):
     check(lab.versions() == {releases[-1][0]}, f"the nodes serve {lab.versions()}")
 
 
+def test_full_a_rollback_comes_before_a_deployment_that_waits(lab):
+    (_, regretted_file), (queued, queued_file) = _new_war(lab), _new_war(lab)
+    _expect(lab.jettyfleet("deploy", regretted_file, "--pause-after-canaries"), 0, "paused: .*")
+    pipeline = lab.start("ops-01", "jettyfleet", "deploy", queued_file)
+    check(any("waiting for" in line for line in pipeline.stdout), "the second deployment did not wait")
+    # `rollback` sends these two requests. The pause between them lets the waiting client ask for its turn.
+    regretted = lab.json("rollout", "list")["operations"][-1]["id"]
+    lab.must("ops-01", "jettyfleet", "rollout", "abort", regretted)
+    lab.wait_for_end(regretted)
+    time.sleep(1.5)
+    _expect(lab.jettyfleet("rollback"), 0, "rolled back: .*")
+    printed = "".join(pipeline.communicate(timeout=600))
+    check(pipeline.returncode == 0 and lab.versions() == {queued}, printed)
+
+
 def test_full_going_back_during_a_blackout(lab):
     (oldest, oldest_file), (middle, middle_file), (_, newest_file) = [_new_war(lab) for _ in range(3)]
     _expect(lab.jettyfleet("deploy", oldest_file), 0, _runs(lab, "deployed", oldest))
