@@ -266,6 +266,9 @@ std::vector<v1::VerifyFinding> JudgeCluster(const ClusterView& view, absl::Time 
       const std::string release = LatelyRolledOut(view, resource.name());
       if (findings.back().passed() != v1::ANSWER_NO || release.empty()) continue;
       if (MayStillBeStarting(host->second, resource)) continue;
+      // The quarantine names the command that ends an unfinished deployment, which need not be a rollback.
+      const v1::QuarantinedNode* const quarantine = FindQuarantine(view, node, resource.name());
+      if (quarantine != nullptr && quarantine->has_new_release()) continue;
       findings.back().set_detail(absl::StrCat(findings.back().detail(), "; ", release));
     }
   }

@@ -36,6 +36,22 @@ TEST(JudgeCluster, AHostThatWasTakenOutOfTheClusterIsNoTrouble) {
       << "only a DC with quorum knows who belongs to the cluster";
 }
 
+TEST(JudgeCluster, NoRollbackIsAdvisedForANodeWhoseRolloutIsToBeResumed) {
+  ClusterView view = DescribedCluster();
+  view.new_releases["jetty"] = {"ro-1", "app 1.5.0", absl::UnixEpoch()};
+  view.nodes.at("node-02").report.mutable_units(0)->set_active_state("failed");
+  EXPECT_NE(Text(JudgeCluster(view, kAsked)).find("rollout rollback ro-1"), std::string::npos);
+
+  v1::QuarantinedNode& quarantine = view.quarantined.emplace_back();
+  quarantine.set_node("node-02");
+  quarantine.set_resource("jetty");
+  quarantine.set_has_new_release(true);
+  quarantine.set_next_command("jettyfleet rollout resume ro-1");
+  const std::string text = Text(JudgeCluster(view, kAsked));
+  EXPECT_NE(text.find("no jetty on node-02"), std::string::npos) << text;
+  EXPECT_EQ(text.find("rollout rollback"), std::string::npos) << text;
+}
+
 struct Case {
   const char* name;
   void (*breaks)(ClusterView*);

@@ -29,6 +29,7 @@ def test_full_a_node_that_starts_during_an_outage_does_not_roll_a_good_release_b
 
     status = lab.jettyfleet("status")
     check(re.search(rf"next: jettyfleet rollout resume {started}\b", status.out), str(status))
+    check("was deployed recently" not in " ".join(status.out.split()), f"a rollback is advised as well: {status}")
     resumed = lab.jettyfleet("rollout", "resume", started, timeout=600)
     check(resumed.code == 0 and lab.wait_for_end(f"{started}-part2", 600)["state"] == PASSED, str(resumed))
     same_everywhere(lab)
