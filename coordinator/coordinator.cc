@@ -584,7 +584,10 @@ class Parts final : public Coordinator {
                          .has_standby = settings_.is_run_by_pacemaker,
                          .drilled = settings_.takeover_drill,
                          .known = stores_.hosts.known},
-                        {.note = note_, .busy = [this] { return claims_.Held(); }, .calendar = AskCalendar}};
+                        {.note = note_,
+                         .notify = [this](const std::string& problem) { notices_.Tell(NoticeOfTrouble(problem)); },
+                         .busy = [this] { return claims_.Held(); },
+                         .calendar = AskCalendar}};
   CallerGate gate_{&deny_list_, settings_.insecure};
   AccessDesk access_{core_, deny_list_, access_file_, notes_, gate_, note_};
   AccessJudge judge_{

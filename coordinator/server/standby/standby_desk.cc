@@ -74,6 +74,7 @@ void StandbyDesk::EndOverdue(absl::Time now) {
       absl::StrCat(takeover_.to(), " did not take over; on either host, 'pcs status --full' shows why"));
   if (const absl::Status stored = Store(); !stored.ok()) LogWarning(stored.message());
   hands_.note(absl::StrCat("drill coordinator failed: ", takeover_.failure()));
+  hands_.notify(absl::StrCat("takeover drill failed: ", takeover_.failure()));
 }
 
 void StandbyDesk::PlanNext(absl::Time after) {

@@ -32,6 +32,8 @@ class StandbyDesk {
   };
   struct Hands {
     std::function<void(const std::string& text)> note;  // for the journal
+    // This notifies people of a problem, whose text follows the words "the coordinator's".
+    std::function<void(const std::string& problem)> notify;
     // Clusters that an operation has.
     std::function<std::vector<std::string>()> busy;
     std::function<absl::StatusOr<std::vector<OpeningTime>>(const std::string&, absl::Time)> calendar;  // blocks

@@ -32,6 +32,7 @@ class StandbyDeskTest : public testing::Test {
     auto desk = std::make_unique<StandbyDesk>(
         core_, core_, notes_, clock_, std::move(own),
         StandbyDesk::Hands{.note = [this](const std::string& text) { noted_.push_back(text); },
+                           .notify = [this](const std::string& text) { notified_.push_back(text); },
                            .busy = [this] { return busy_; },
                            .calendar = [](const std::string&, absl::Time) { return std::vector<OpeningTime>(); }});
     EXPECT_TRUE(desk->Open().ok());
@@ -62,6 +63,7 @@ class StandbyDeskTest : public testing::Test {
   CoreLoop core_{clock_};
   MemoryNoteStore notes_;
   std::vector<std::string> noted_;
+  std::vector<std::string> notified_;
   std::vector<std::string> busy_;
 };
 
@@ -84,6 +86,7 @@ TEST_F(StandbyDeskTest, ADrillMovesItToAHostThatCanTakeOver) {
   noted_.clear();
   StartOn("ops-02");
   EXPECT_THAT(noted_, IsEmpty());
+  EXPECT_THAT(notified_, IsEmpty());
 }
 
 TEST_F(StandbyDeskTest, AMoveThatDoesNotComeAboutHasFailed) {
@@ -97,6 +100,7 @@ TEST_F(StandbyDeskTest, AMoveThatDoesNotComeAboutHasFailed) {
   clock_.Advance(absl::Minutes(6));
   again->Start();
   EXPECT_THAT(again->Describe().takeover().failure(), HasSubstr("ops-02 did not take over"));
+  EXPECT_THAT(notified_, ElementsAre(HasSubstr("takeover drill failed: ops-02 did not take over")));
   EXPECT_FALSE(IsToTakeOver(*again, Report("ops-02")));
 }
 
