@@ -254,11 +254,13 @@ class Parts final : public Coordinator {
     core_.Post([this, &idle] { idle.set_value(claims_.empty() && backups_.idle()); });
     return idle.get_future().get();
   }
-  void SetTrouble(const std::string& trouble) override {
-    core_.Post([this, trouble] {
-      if (trouble == process_trouble_) return;
-      process_trouble_ = trouble;
-      if (!trouble.empty()) LogWarning(trouble);
+  void SetHostProblems(const std::vector<std::string>& problems) override {
+    core_.Post([this, problems] {
+      if (problems == host_problems_) return;
+      for (const std::string& problem : problems) {
+        if (std::ranges::count(host_problems_, problem) == 0) LogWarning(problem);
+      }
+      host_problems_ = problems;
       CollectTroubles();
     });
   }
@@ -416,7 +418,7 @@ class Parts final : public Coordinator {
     }
     if (page_port_ != nullptr) look("page: ", page_port_->problem(clock_.WallNow()));
     if (const std::string refusing = listener_->Problem(); !refusing.empty()) troubles.push_back(refusing);
-    if (!process_trouble_.empty()) troubles.push_back(process_trouble_);
+    troubles.insert(troubles.end(), host_problems_.begin(), host_problems_.end());
     for (const auto& [cluster, message] : operations_.set_aside()) troubles.push_back(message);
     if (const std::string alone = standbys_.Trouble(); !alone.empty()) troubles.push_back(alone);
     for (const std::string& trouble : troubles) {
@@ -639,7 +641,7 @@ class Parts final : public Coordinator {
   FetchService fetch_service_{gate_, archives_};
   BackupService backup_service_{core_, gate_, backups_};
 
-  std::string process_trouble_;  // the core's
+  std::vector<std::string> host_problems_;  // Only the core thread uses these.
   std::atomic<bool> ending_ = false;
   std::unique_ptr<grpc::experimental::ExternalConnectionAcceptor> acceptor_;
   std::unique_ptr<grpc::Server> server_;

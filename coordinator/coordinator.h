@@ -55,8 +55,8 @@ class Coordinator {
   // No operation has a cluster, and no backup is being made or sent: a restart is felt by nobody. Not from its own
   // threads.
   virtual bool Idle() = 0;
-  // One more that `status` shows, until it is set to another or to none (empty); a new one is logged.
-  virtual void SetTrouble(const std::string& trouble) = 0;
+  // `status` shows these problems until the next call. A new one is logged, and people are notified of it.
+  virtual void SetHostProblems(const std::vector<std::string>& problems) = 0;
   // "coordinator UUID of fleet F, epoch N, listening on ADDRESS"
   virtual std::string Words() const = 0;
 };

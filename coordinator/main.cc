@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <iostream>
 #include <string>
+#include <vector>
 
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -23,6 +24,7 @@
 #include "common/tls/tls_files.h"
 #include "common/upgrade.h"
 #include "common/version.h"
+#include "coordinator/backup/active_state.h"
 #include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/restore_backup.h"
 #include "coordinator/coordinator.h"
@@ -50,6 +52,13 @@ std::string HostName() {
   return gethostname(name, sizeof name - 1) == 0 ? name : "";
 }
 
+// The coordinator only sends its journal, so only the unit knows whether the backup was saved.
+std::string NightlyBackupProblem() {
+  if (ReadActiveState("jettyfleet-backup.service").value_or("") != "failed") return "";
+  return "nightly backup has failed; on its host, 'journalctl -u jettyfleet-backup' shows why, and 'systemctl start "
+         "jettyfleet-backup' repeats it";
+}
+
 // A signal, or an upgrade that may take over.
 void WaitForEnd(Coordinator& coordinator, const sigset_t& signals) {
   Upgrade upgrade;
@@ -57,7 +66,10 @@ void WaitForEnd(Coordinator& coordinator, const sigset_t& signals) {
   while (sigtimedwait(&signals, nullptr, &until_next_look) < 0) {
     if (errno != EAGAIN) continue;
     const bool stays = IsRunByPacemaker(kOwnUnit);
-    coordinator.SetTrouble(stays ? WaitingUpgradeTrouble(ReplacedFile()) : upgrade.problem());
+    std::vector<std::string> problems = {stays ? WaitingUpgradeTrouble(ReplacedFile()) : upgrade.problem(),
+                                         NightlyBackupProblem()};
+    std::erase(problems, "");
+    coordinator.SetHostProblems(problems);
     if (!stays && upgrade.Due([&coordinator] { return coordinator.Idle(); })) return;
   }
 }

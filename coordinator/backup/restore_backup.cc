@@ -1,8 +1,6 @@
 #include "coordinator/backup/restore_backup.h"
 
 #include <sys/stat.h>
-#include <systemd/sd-bus.h>
-#include <systemd/sd-daemon.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -17,6 +15,7 @@
 #include "absl/strings/str_join.h"
 #include "common/file.h"
 #include "common/proto_time.h"
+#include "coordinator/backup/active_state.h"
 #include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/snapshot_copy.h"
 #include "coordinator/journal/history_gap.h"
@@ -41,18 +40,6 @@ int64_t ReadInt(sqlite3* connection, const char* sql) {
   }
   sqlite3_finalize(statement);
   return value;
-}
-
-struct Unref {
-  void operator()(sd_bus* bus) const { sd_bus_flush_close_unref(bus); }
-};
-struct Free {
-  void operator()(char* text) const { free(text); }
-};
-
-absl::Status CannotTell(const std::string& unit, int error) {
-  return absl::UnavailableError(absl::StrCat("cannot find out whether ", unit, " is running: systemd: ",
-                                             std::strerror(-error), ": run this as root on the coordinator's host"));
 }
 
 constexpr char kRevokedNote[] = "denied/told";
@@ -250,22 +237,10 @@ absl::Status JudgeUnitState(const std::string& unit, const std::string& active_s
 }
 
 absl::Status CheckUnitStopped(const std::string& unit) {
-  if (sd_booted() == 0) return absl::OkStatus();
-  sd_bus* opened = nullptr;
-  if (const int error = sd_bus_open_system(&opened); error < 0) return CannotTell(unit, error);
-  const std::unique_ptr<sd_bus, Unref> bus(opened);
-  char* encoded = nullptr;
-  if (const int error = sd_bus_path_encode("/org/freedesktop/systemd1/unit", unit.c_str(), &encoded); error < 0) {
-    return CannotTell(unit, error);
-  }
-  const std::unique_ptr<char, Free> path(encoded);
-  char* read = nullptr;
-  // systemd loads a unit that it did not know yet when it is asked.
-  const int error = sd_bus_get_property_string(opened, "org.freedesktop.systemd1", encoded,
-                                               "org.freedesktop.systemd1.Unit", "ActiveState", nullptr, &read);
-  if (error < 0) return CannotTell(unit, error);
-  const std::unique_ptr<char, Free> state(read);
-  return JudgeUnitState(unit, read);
+  const absl::StatusOr<std::string> state = ReadActiveState(unit);
+  if (state.ok()) return JudgeUnitState(unit, *state);
+  return absl::UnavailableError(absl::StrCat("cannot find out whether ", unit, " is running: ",
+                                             state.status().message(), ": run this as root on the coordinator's host"));
 }
 
 absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const std::string& state_directory,

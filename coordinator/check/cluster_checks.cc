@@ -77,7 +77,7 @@ Verdict Certificates(const CheckInput& input) {
   if (ending == 0)
     verdict.remedy = "correct what the coordinator reports; 'jettyfleet validate FILE' checks an access file";
   return Failed(verdict,
-                ending == 0 ? "the coordinator cannot use a file that was installed for it"
+                ending == 0 ? "the coordinator reports a problem of its own"
                             : absl::StrCat(ending, ending == 1 ? " certificate" : " certificates",
                                            " expired, or about to expire"),
                 hosts);

@@ -153,6 +153,21 @@ def test_full_the_nightly_backup_replaces_a_lost_host(lab):
         check(deployed.code == 0 and lab.versions() == {"4.4"}, str(deployed))
 
 
+def test_a_failed_nightly_backup_is_reported_until_it_has_been_repeated(lab):
+    def is_reported():
+        return "nightly backup has failed" in lab.jettyfleet("status").out
+
+    with _settings_are_put_back(lab):
+        check(not is_reported(), "a failure is reported before any backup has run")
+        lab.must("ops-01", "ln", "-s", "/nowhere", "/etc/jettyfleet/old.conf")
+        check(lab.run("ops-01", "systemctl", "start", "jettyfleet-backup").code != 0, "the backup did not fail")
+        lab.wait_until("status to report the backup", is_reported, 30)
+        check("old.conf" in lab.must("ops-01", "journalctl", "-u", "jettyfleet-backup"), "the log has no cause")
+        lab.must("ops-01", "jettyfleet", "drill", "start", "--scenario", "evict", "--dry-run")
+        lab.must("ops-01", "sh", "-ec", "rm /etc/jettyfleet/old.conf; systemctl start jettyfleet-backup")
+        lab.wait_until("the report to end", lambda: not is_reported(), 30)
+
+
 def test_full_a_rollback_does_not_skip_a_deployment_that_the_backup_lacks(lab):
     def deploy(version):
         lab.put("ops-01", f"/root/app-{version}.war", wars.counter(version))
