@@ -54,8 +54,11 @@ void DropNested(std::vector<std::string>* paths) {
 
 class FactsReader {
  public:
-  explicit FactsReader(const UnitState& unit)
-      : unit_(unit), layout_(LocateJetty({unit.main_pid, unit.working_directory, unit.environment, unit.exec_start})) {}
+  FactsReader(const UnitState& unit, const std::string& defaults)
+      : unit_(unit),
+        defaults_(defaults),
+        layout_(LocateJetty({unit.main_pid, unit.working_directory, unit.environment, unit.exec_start}, "/proc",
+                            defaults)) {}
 
   JettyFacts Run() {
     // Named by the unit, and so by an administrator.
@@ -121,7 +124,7 @@ class FactsReader {
     }
     const std::string script = ScriptIn(unit_.exec_start);
     if (script.empty()) return;
-    for (const std::string& path : ScriptDefaults(script)) {
+    for (const std::string& path : ScriptDefaults(script, defaults_)) {
       AddExisting(path, false, &facts_.configuration_roots, &facts_.administrators);
     }
   }
@@ -270,6 +273,7 @@ class FactsReader {
   }
 
   const UnitState& unit_;
+  const std::string defaults_;
   const JettyLayout layout_;
   XmlLookup lookup_;
   JettyFacts facts_;
@@ -277,6 +281,6 @@ class FactsReader {
 
 }  // namespace
 
-JettyFacts ReadJetty(const UnitState& unit) { return FactsReader(unit).Run(); }
+JettyFacts ReadJetty(const UnitState& unit, const std::string& defaults) { return FactsReader(unit, defaults).Run(); }
 
 }  // namespace jettyfleet

@@ -103,8 +103,8 @@ struct JettyFacts {
 
 // Never fails as a whole: what could not be found out stands in the `error` of runtime and of sessions. Reads files
 // only (bounded in number and size), with the rights of Jetty's user, who may have put anything in their place. Starts
-// nothing, writes nothing. Any thread.
-JettyFacts ReadJetty(const UnitState& unit);
+// nothing, writes nothing. Any thread. jetty.sh reads its settings from the directory `defaults`.
+JettyFacts ReadJetty(const UnitState& unit, const std::string& defaults = "/etc/default");
 
 // Which Java and which Jetty.
 

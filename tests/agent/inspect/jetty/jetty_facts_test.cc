@@ -48,11 +48,11 @@ class JettyFactsTest : public ::testing::Test {
     unit_.environment = {{"JETTY_HOME", directory_ / "share/"},
                          {"JAVA", "/none/java"},
                          {"JETTY_ARGS", "jetty.state=" + (directory_ / "var/jetty.state")}};
-    // Under the name jetty.sh, the script would read the /etc/default/jetty9 of the host that runs the test.
-    unit_.exec_start = {"/etc/init.d/jetty-under-test", "run"};
+    unit_.exec_start = {directory_ / "share/bin/jetty.sh", "run"};
     unit_.working_directory = directory_ / "share/";
     unit_.facts.add_environment_files()->set_path(directory_ / "etc/default/jetty9");
   }
+  JettyFacts Read() const { return ReadJetty(unit_, directory_ / "etc/default"); }
   void Write(const std::string& name, const std::string& text) {
     const std::filesystem::path path = directory_ / name;
     std::filesystem::create_directories(path.parent_path());
@@ -76,29 +76,29 @@ TEST_F(JettyFactsTest, ReadsAsJettysUserDoes) {
   Link("root/start.ini", "share/start.ini");
   std::filesystem::remove(directory_ / "share/webapps");
   Link("root/webapps", "share/webapps");
-  EXPECT_EQ(ReadJetty(unit_).sessions.store(), "file");
-  EXPECT_THAT(ReadJetty(unit_).archive_roots, Contains(directory_ / "root/webapps"));
+  EXPECT_EQ(Read().sessions.store(), "file");
+  EXPECT_THAT(Read().archive_roots, Contains(directory_ / "root/webapps"));
   unit_.user = "nobody";
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_EQ(facts.user.user, 65534u);
   EXPECT_EQ(facts.sessions.store(), "memory");
   EXPECT_THAT(facts.archive_roots, ElementsAre(directory_ / "share/lib/ext"));
   // Somebody whom this host does not know may read what everybody may.
   unit_.user = "no-such-user";
-  EXPECT_THAT(ReadJetty(unit_).archive_roots, ElementsAre(directory_ / "share/lib/ext"));
+  EXPECT_THAT(Read().archive_roots, ElementsAre(directory_ / "share/lib/ext"));
 }
 
 TEST_F(JettyFactsTest, KnowsWhatOthersMayHaveLedTo) {
-  EXPECT_THAT(ReadJetty(unit_).administrators, Contains(directory_ / "etc/jetty9"));
+  EXPECT_THAT(Read().administrators, Contains(directory_ / "etc/jetty9"));
   // Somebody else could have made the links in it.
   chmod((directory_ / "share").c_str(), 0777);
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_THAT(facts.configuration_roots, Contains(directory_ / "etc/jetty9"));
   EXPECT_THAT(facts.administrators, ElementsAre(directory_ / "etc/default/jetty9"));
 }
 
 TEST_F(JettyFactsTest, FindsPlacesWithLinksResolved) {
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_EQ(facts.runtime.jetty_base(), directory_ / "share");
   EXPECT_EQ(facts.runtime.jetty_version(), "9.4.57.v20241219");
   EXPECT_EQ(facts.runtime.running(), v1::ANSWER_NO);
@@ -125,7 +125,7 @@ TEST_F(JettyFactsTest, ReadsSessionsOfTheLab) {
         "jetty.session.jdbc.driverClass=org.postgresql.Driver\n"
         "jetty.session.jdbc.driverUrl=jdbc:postgresql://ops-01:5432/sessions?user=jetty&password=hunter2\n");
   Write("etc/jetty9/start.d/session-cache-null.ini", "--module=session-cache-null\n");
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_EQ(facts.sessions.error(), "");
   EXPECT_EQ(facts.sessions.store(), "jdbc");
   EXPECT_EQ(facts.sessions.cache(), "null");
@@ -139,7 +139,7 @@ TEST_F(JettyFactsTest, ReadsSessionsOfTheLab) {
 TEST_F(JettyFactsTest, ReadsAFileStore) {
   Write("etc/jetty9/start.d/session-store-file.ini",
         "--module=session-store-file\njetty.session.file.storeDir=${jetty.base}/sessions\n");
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_EQ(facts.sessions.store(), "file");
   EXPECT_EQ(facts.session_store_directory, directory_ / "share/sessions");
 }
@@ -148,7 +148,7 @@ TEST_F(JettyFactsTest, FollowsTheDeploymentDirectory) {
   Write("srv/apps/a/WEB-INF/web.xml",
         "<web-app><session-config><cookie-config><name>SID</name></cookie-config></session-config></web-app>");
   Write("etc/jetty9/start.d/deploy.ini", "jetty.deploy.monitoredPath=" + (directory_ / "srv/apps"));
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_THAT(facts.archive_roots, Contains(directory_ / "srv/apps"));
   EXPECT_EQ(facts.sessions.cookie(), "SID");
 }
@@ -156,11 +156,11 @@ TEST_F(JettyFactsTest, FollowsTheDeploymentDirectory) {
 TEST_F(JettyFactsTest, SaysWhatItCouldNotRead) {
   Write("etc/jetty9/start.d/a.ini", "--module=sessions\n");
   Write("etc/jetty9/sessions/id-manager.xml", "no xml");
-  EXPECT_THAT(ReadJetty(unit_).sessions.error(), HasSubstr("etc/sessions/id-manager.xml: is not valid XML"));
+  EXPECT_THAT(Read().sessions.error(), HasSubstr("etc/sessions/id-manager.xml: is not valid XML"));
   unit_.environment.clear();
   unit_.exec_start.clear();
   unit_.working_directory.clear();
-  const JettyFacts facts = ReadJetty(unit_);
+  const JettyFacts facts = Read();
   EXPECT_THAT(facts.sessions.error(), HasSubstr("Jetty's configuration was not found: "));
   EXPECT_EQ(facts.sessions.store(), "unknown");
   EXPECT_NE(facts.runtime.error(), "");
