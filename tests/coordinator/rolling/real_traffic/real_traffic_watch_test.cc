@@ -423,6 +423,14 @@ TEST(RealTrafficWatch, ASlowReleaseIsFoundUnlessTheBudgetIsOff) {
   EXPECT_EQ(unlimited.Problem(), "");
 }
 
+TEST(RealTrafficWatch, AVerdictOnSlowResponsesSaysWhichFigureIsAnEstimate) {
+  ModelSite site({.respond = [](const ModelRequest& request) {
+    return ModelResponse{.ms = request.is_updated && request.chance < 0.125 ? 3000.0 : 20.0};
+  }});
+  site.RollOut();
+  EXPECT_THAT(site.Problem(), AllOf(HasSubstr(" answered at least "), HasSubstr(", compared with an estimated ")));
+}
+
 TEST(RealTrafficWatch, AColdJvmIsNoSlowRelease) {
   EXPECT_EQ(
       CountStoppedRollouts({.respond =
