@@ -31,6 +31,7 @@ class Administrator:
     def __init__(self, lab: Lab, site: Site) -> None:
         self._lab, self._site = lab, site
         self.transcript: list[Answer] = []
+        self.has_seen_pause = False
         self._advice: set[str] = set()
 
     def types(self, *argv: str, host: str = "ops-01", limit: int = LIMIT_S) -> Answer:
@@ -86,9 +87,12 @@ class Administrator:
     def carries_out(self, operation: Operation) -> Answer:
         name = "jetty-base:" if self._site.settings else "counter:"
         argv = [word.replace("counter:", name) for word in operation.argv]
-        answer = self.types("jettyfleet", *argv, *self._site.options, "--baseline", "1s", *WHY)
+        if not self._site.has_default_times:
+            argv += ["--baseline", "1s", *(["--bake", operation.bake] if operation.bake else [])]
+        answer = self.types("jettyfleet", *argv, *self._site.options, *WHY)
         if not self._site.pauses_for or not re.search(self._site.pauses_for, " ".join(answer.text.split())):
             return answer
+        self.has_seen_pause = True
         resume = re.search(r"next: (jettyfleet rollout resume \S+)", self.types("jettyfleet", "status").text)
         watch = resume and re.search(r"follow it: (.+)", self.types(*resume[1].split()).text)
         return self.types(*watch[1].split()) if watch else answer

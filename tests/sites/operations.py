@@ -16,6 +16,7 @@ class Operation:
     release: str = ""  # pushed before, under this version
     good: bool = True  # a release that is not must not pass
     task: str = ""
+    bake: str = ""  # This replaces the default bake time, so that more sites fit into a run.
 
     @property
     def node(self) -> str:
@@ -23,28 +24,23 @@ class Operation:
         return self.argv[-1] if "--node" in self.argv else ""
 
 
+DEPLOY = ["rollout", "start", "--archive", f"counter:{SECOND}"]
 OPERATIONS = {
     one.name: one
     for one in [
         Operation("drill-evict", ["drill", "start", "--scenario", "evict", "--node", "node-02"]),
         Operation("drill-standby", ["drill", "start", "--scenario", "standby", "--node", "node-02"]),
-        Operation("restart", ["rollout", "start", "--restart", "--bake", "1s"]),
-        Operation("rollout", ["rollout", "start", "--archive", f"counter:{SECOND}", "--bake", "2s"], SECOND),
-        Operation(
-            "broken-release", ["rollout", "start", "--archive", f"counter:{SECOND}", "--bake", "2s"], SECOND, good=False
-        ),
-        Operation(
-            "failing-release",
-            ["rollout", "start", "--archive", f"counter:{SECOND}", "--bake", "2s"],
-            SECOND,
-            good=False,
-        ),
-        Operation("patch-night", ["rollout", "start", "--task", "firmware", "--bake", "1s"], task="firmware"),
-        Operation("updates", ["rollout", "start", "--task", "os-update", "--bake", "1s"], task="os-update"),
+        Operation("restart", ["rollout", "start", "--restart"], bake="1s"),
+        Operation("rollout", DEPLOY, SECOND, bake="2s"),
+        Operation("broken-release", DEPLOY, SECOND, good=False, bake="2s"),
+        Operation("failing-release", DEPLOY, SECOND, good=False, bake="2s"),
+        Operation("patch-night", ["rollout", "start", "--task", "firmware"], task="firmware", bake="1s"),
+        Operation("updates", ["rollout", "start", "--task", "os-update"], task="os-update", bake="1s"),
         Operation(
             "patch-night-reboot",
-            ["rollout", "start", "--task", "firmware", "--reboot", "always", "--bake", "1s"],
+            ["rollout", "start", "--task", "firmware", "--reboot", "always"],
             task="firmware",
+            bake="1s",
         ),
     ]
 }

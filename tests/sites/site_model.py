@@ -168,6 +168,7 @@ class Site:
     more_backends: list[str] = dataclasses.field(default_factory=list)  # with the same servers
     more_urls: list[str] = dataclasses.field(default_factory=list)  # other routes of its clients
     options: list[str] = dataclasses.field(default_factory=list)  # that its people give to the operation
+    has_default_times: bool = False  # Other sites shorten the bake time and the baseline.
     settings: str = ""  # the text of SETTINGS, which is rolled out in place of an archive
     pushed_as: str = "counter.war"  # the name of the release's file, which says how it is packed
     is_no_release: bool = False  # as anybody can see without a try: these settings, or a zip around the archive
@@ -175,7 +176,7 @@ class Site:
     # For the judge.
     true_causes: list[Cause] = dataclasses.field(default_factory=list)
     questions: list[Question] = dataclasses.field(default_factory=list)
-    pauses_for: str = ""  # A rollout that names this pattern as its reason may need to be resumed once.
+    pauses_for: str = ""  # The rollout is to pause once, with a reason that matches this pattern.
     waits_for_reboot: list[str] = dataclasses.field(default_factory=list)  # nodes
     may_change: list[str] = dataclasses.field(default_factory=list)  # patterns of facts that others change meanwhile
     harm_of_bad_releases: bool = False  # its health page cannot tell one, so that the first clients do

@@ -158,6 +158,8 @@ def _operation(lab: Lab, site: Site, operation: Operation, person: Administrator
             verdict = judge_advised(advised[-1].code, last_words(advised[-1]), left, clients.harmed())
             if verdict.is_wrong:
                 break
+    if verdict.kind == "right" and site.pauses_for and not person.has_seen_pause:
+        return Verdict("unmade", "the rollout did not meet the fault that was to pause it")
     return dataclasses.replace(verdict, after=" | ".join(remedied))
 
 

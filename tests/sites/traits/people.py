@@ -60,6 +60,7 @@ def visitors_who_get_404(site: Site) -> None:
 @trait()
 def visitors_who_upload(site: Site) -> None:
     """Among many quick requests, somebody sends a form that takes 3 s about twice a second."""
+    site.has_default_times = True
     upload = f"curl -sk -m 20 -o /dev/null -d order=7 '{site.url}upload.jsp?wait=3'"
     site.meanwhile.append(Meanwhile("ops-01", f"while sleep 0.6; do {upload} & done"))
 
