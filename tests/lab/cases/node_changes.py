@@ -85,6 +85,8 @@ def test_full_a_fourth_node_is_added_and_removed(lab):
         shell.run("".join(blocks("Remove a node")))
         _wait_until_healthy(lab)
         shell.run("jettyfleet drill start --scenario evict --node node-02 --baseline 1s --why 'lab test'")
+    for node in lab.nodes:
+        check("node-04" not in lab.must(node, "crm_node", "--list"), f"{node} would add the removed node again as DC")
     status = lab.jettyfleet("status")
     check("node-04" not in status.out, f"the removed node is still shown: {status}")
 
