@@ -134,7 +134,7 @@ def test_full_a_rollback_comes_before_a_deployment_that_waits(lab):
     check(any("waiting for" in line for line in pipeline.stdout), "the second deployment did not wait")
     # `rollback` sends these two requests. The pause between them lets the waiting client ask for its turn.
     regretted = lab.json("rollout", "list")["operations"][-1]["id"]
-    lab.must("ops-01", "jettyfleet", "rollout", "abort", regretted)
+    lab.must("ops-01", "jettyfleet", "rollout", "abort", regretted, "--why", "lab test")
     lab.wait_for_end(regretted)
     time.sleep(1.5)
     _expect(lab.jettyfleet("rollback"), 0, "rolled back: .*")
