@@ -146,7 +146,7 @@ std::vector<Row> ClusterRows() {
        {kTwo}},
       {"cluster.certificates", kNo, "1 certificate",
        [](HealthyCluster& c) { c.view.certificate_ends_at = kCheckedAt - absl::Hours(1); }},
-      {"cluster.certificates", kNo, "a file that was installed for it",
+      {"cluster.certificates", kNo, "reports a problem of its own",
        [](HealthyCluster& c) { c.view.coordinator_troubles = {"deny list /x: Permission denied"}; }},
       {"cluster.certificates", kYes, "three more weeks",
        [](HealthyCluster& c) { c.node(kTwo).certificate_ends_at = kCheckedAt + absl::Hours(22 * 24); }},
