@@ -52,9 +52,12 @@ std::string HostName() {
   return gethostname(name, sizeof name - 1) == 0 ? name : "";
 }
 
-// The coordinator only sends its journal, so only the unit knows whether the backup was saved.
-std::string NightlyBackupProblem() {
-  if (ReadActiveState("jettyfleet-backup.service").value_or("") != "failed") return "";
+// The coordinator only sends its journal, so only the unit knows whether the backup was saved. If systemd does not
+// answer, the `known` problem stays, or people would be notified of the same failure again.
+std::string NightlyBackupProblem(const std::string& known) {
+  const absl::StatusOr<std::string> state = ReadActiveState("jettyfleet-backup.service");
+  if (!state.ok()) return known;
+  if (*state != "failed") return "";
   return "nightly backup has failed; on its host, 'journalctl -u jettyfleet-backup' shows why, and 'systemctl start "
          "jettyfleet-backup' repeats it";
 }
@@ -62,12 +65,14 @@ std::string NightlyBackupProblem() {
 // A signal, or an upgrade that may take over.
 void WaitForEnd(Coordinator& coordinator, const sigset_t& signals) {
   Upgrade upgrade;
+  std::string backup_problem;
   const timespec until_next_look = {.tv_sec = Upgrade::kLookEverySeconds, .tv_nsec = 0};
   while (sigtimedwait(&signals, nullptr, &until_next_look) < 0) {
     if (errno != EAGAIN) continue;
     const bool stays = IsRunByPacemaker(kOwnUnit);
+    backup_problem = NightlyBackupProblem(backup_problem);
     std::vector<std::string> problems = {stays ? WaitingUpgradeTrouble(ReplacedFile()) : upgrade.problem(),
-                                         NightlyBackupProblem()};
+                                         backup_problem};
     std::erase(problems, "");
     coordinator.SetHostProblems(problems);
     if (!stays && upgrade.Due([&coordinator] { return coordinator.Idle(); })) return;

@@ -163,6 +163,9 @@ def test_a_failed_nightly_backup_is_reported_until_it_has_been_repeated(lab):
         check(lab.run("ops-01", "systemctl", "start", "jettyfleet-backup").code != 0, "the backup did not fail")
         lab.wait_until("status to report the backup", is_reported, 30)
         check("old.conf" in lab.must("ops-01", "journalctl", "-u", "jettyfleet-backup"), "the log has no cause")
+        # The coordinator asks systemd every ten seconds, so it finds no bus at least once.
+        lab.must("ops-01", "sh", "-ec", "cd /run/dbus; mv system_bus_socket away; sleep 11; mv away system_bus_socket")
+        check(is_reported(), "the failure was forgotten while systemd could not be asked")
         lab.must("ops-01", "jettyfleet", "drill", "start", "--scenario", "evict", "--dry-run")
         lab.must("ops-01", "sh", "-ec", "rm /etc/jettyfleet/old.conf; systemctl start jettyfleet-backup")
         lab.wait_until("the report to end", lambda: not is_reported(), 30)
