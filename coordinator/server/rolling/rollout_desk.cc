@@ -293,7 +293,7 @@ absl::Status RolloutDesk::Admit(const v1::StartRolloutRequest& request, v1::Star
   // The rollback of an aborted deployment comes before the rollouts that have waited for that deployment.
   if (holder.empty() && !aborted.empty()) {
     if (spec.rollout().goes_back()) return absl::OkStatus();
-    if (request.waits()) holder = aborted;
+    if (request.waits()) holder = absl::StrCat("a possible rollback of ", aborted);
   }
   return queue_.TakeTurn(spec, request.waits(), holder, now);
 }

@@ -323,7 +323,9 @@ class AbortedDeploymentTest : public RolloutDeskTest {
 };
 
 TEST_F(AbortedDeploymentTest, AQueuedRolloutLeavesTimeForTheRollback) {
-  EXPECT_EQ(RefusalCodeName(Start(queued_, /*waits=*/true)), "RESULT_CODE_NOT_ITS_TURN");
+  const absl::Status waiting = Start(queued_, /*waits=*/true);
+  EXPECT_EQ(RefusalCodeName(waiting), "RESULT_CODE_NOT_ITS_TURN");
+  EXPECT_THAT(std::string(waiting.message()), HasSubstr("rollback of ro-1"));
   OnCore([this] { clock_.Advance(absl::Seconds(5)); });
   EXPECT_EQ(Start(queued_, /*waits=*/true), absl::OkStatus());
 }
