@@ -136,9 +136,9 @@ class LintTest(Repository):
         self.write(".gitignore", ".mypy_cache\n")
         self.commit()
 
-    def lint(self, path=os.environ["PATH"]):
-        done = subprocess.run([sys.executable, "scripts/lint"], cwd=self.root, env=os.environ | {"PATH": path},
-                              capture_output=True, text=True)
+    def lint(self, path=os.environ["PATH"], options=()):
+        done = subprocess.run([sys.executable, "scripts/lint", *options], cwd=self.root,
+                              env=os.environ | {"PATH": path}, capture_output=True, text=True)
         self.assertEqual(done.stderr, "")
         return done.returncode, done.stdout
 
@@ -194,6 +194,20 @@ class LintTest(Repository):
         self.assertEqual(found, ["form less.cc:1: not", "scripts/un quoted:2: note", "scripts/untyped:2: F401",
                                  "scripts/untyped:5: error", "a/slow.h:6: warning", "a/start.cc:2: system"], output)
         self.assertEqual(output.splitlines()[-1], "lint: 9 files, 6 findings")
+
+    @unittest.skipUnless(shutil.which("clang-tidy"), "scripts/install-packages lint")
+    def test_clang_tidy_has_findings_in_every_source_of_a_folder(self):
+        self.write(".clang-tidy", "Checks: '-*,bugprone-infinite-loop,misc-unused-using-decls'\n")
+        for name in ("one", "two", "three"):
+            self.write(f"agent/{name}.cc", f"void {name}() {{\n  for (int i = 0; i < 9;) {{}}\n}}\n")
+            self.write(f"agent/using_{name}.cc", f"namespace a {{ int {name}_a; }}\nusing a::{name}_a;\n")
+        every = sorted(f"agent/{path.name}:2" for path in (self.root / "agent").iterdir())
+        for shared_name in ("", "static int same = 1;\n"):
+            for name in ("one", "two"):
+                with open(self.root / f"agent/{name}.cc", "a", encoding="utf-8") as source:
+                    source.write(shared_name)
+            code, output = self.lint(options=["--tidy", "agent"])
+            self.assertEqual((code, sorted(re.findall(r"(?m)^[\w/.]+:\d+", output))), (1, every), output)
 
 
 if __name__ == "__main__":
