@@ -82,6 +82,8 @@ def boot(lab, host):
          f"--hostname={host}", "--timezone=off", f"--network-namespace-path=/run/netns/{lab.machine(host)}",
          # Kept by itself only with --private-network; the agent drops packets with nft.
          "--capability=CAP_NET_ADMIN",
+         # Linking the journal needs this machine's ID, which a chroot or a container may not have.
+         "--link-journal=no",
          f"--bind={lab.power}:/var/lib/jettyfleet-power", *_shared_sessions(lab, host), "--boot"],
         stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True,
         preexec_fn=lambda: control_group.enter(lab.machine(host)))
