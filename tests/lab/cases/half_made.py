@@ -145,6 +145,10 @@ def test_full_units_that_run_outside_of_the_cluster_go_on(lab):
         return lab.serving() == lab.nodes
     lab.wait_until("every node to serve", started, 60, pause=2)
     _mends(lab, "create jetty as systemd:jetty9, unmanaged", "remove is-managed")
+    # Pacemaker turns off the unit's Restart= only when it starts the unit itself, which later tests rely on.
+    lab.must("ops-01", "jettyfleet", "drill", "start", "--scenario", "evict", timeout=300)
+    restarts = lab.jettyfleet("check", "--only", "unit.restart")
+    check(restarts.code == 0, str(restarts))
 
 
 def test_what_stops_an_instance_needs_to_be_allowed_and_is_drained_first(lab):
