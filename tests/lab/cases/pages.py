@@ -70,7 +70,8 @@ def _page(lab):
 
 def test_full_a_browser_follows_a_drill_the_coordinators_absence_and_its_own_denial(lab):
     with _page(lab):
-        drill = lab.drill_in_background("--scenario", "evict", "--node", lab.other_than_dc())
+        # The drill of a single node can be nearly over before the browser has started.
+        drill = lab.drill_in_background("--scenario", "evict")
         with Onlooker(lab, f"/operation/{drill}") as page:
             began = time.time()
             page.wait_for(lambda said: said["verdict"].startswith("PASSED"), 120)
