@@ -134,6 +134,24 @@ TEST(SmokeTest, AnAbortDoesNotReturnANodeUntested) {
   }
 }
 
+TEST(SmokeTest, ANodeThatFailsItStaysOutIfItsRollbackCannotSwitchTheRelease) {
+  const auto fail_switch_back = WithInput([](const Operation&, OperationInput* input) {
+    for (auto& [id, result] : input->results) {
+      if (absl::StrContains(id, "-back/node-01/switch/")) result.set_outcome(v1::ActionResult::OUTCOME_FAILED);
+    }
+  });
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
+                  .decide = fail_switch_back,
+                  .smoke_test_takes = kDescribed,
+                  .archive_is_faulty = true});
+  world.Run();
+  ASSERT_EQ(world.rollback_outcome(), v1::OPERATION_STATE_FAILED);
+  for (const HistoryEvent& event : world.history().events()) {
+    if (!event.record.has_operation_ended()) continue;
+    EXPECT_THAT(event.record.operation_ended().kept_out(), ElementsAre("node-01")) << event.record.operation_id();
+  }
+}
+
 TEST(ReleaseAttribute, NamesTheNewReleaseAfterAnAbortDuringTheSwitch) {
   const auto abort_at_switch = WithInput([](const Operation& operation, OperationInput* input) {
     if (!operation.visits.empty() && MayHaveChanged(operation, operation.visits[0].node)) input->aborted_by = "test";

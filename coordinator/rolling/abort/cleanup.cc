@@ -99,10 +99,11 @@ bool IsStillQuarantined(const NodeRun& run, const StepContext& context) {
 }
 
 // Returns true if a rollback found the node without clients, and has stopped before it replaced the failed release.
+// A switch that has failed or was not answered may have left that release in place.
 bool StillAwaitsRollback(const NodeRun& run, const Operation& operation) {
   const bool had_no_clients = run.entered.contains(v1::NODE_STEP_MAINT) && !run.entered.contains(v1::NODE_STEP_DRAIN);
-  return operation.policy.release == Policy::Release::kPrevious && had_no_clients &&
-         !MayHaveChanged(operation, run.node) && !run.entered.contains(v1::NODE_STEP_LB_READY);
+  return operation.policy.release == Policy::Release::kPrevious && had_no_clients && !IsInPlace(operation, run.node) &&
+         !run.entered.contains(v1::NODE_STEP_LB_READY);
 }
 
 bool IsLastResort(const NodeRun& run, const StepContext& context) {
