@@ -107,6 +107,13 @@ TEST(Verdict, AMigrationOutlastsTheStepDeadlineAndTheLease) {
   EXPECT_GT(run.length, absl::Minutes(6));
 }
 
+TEST(Verdict, ANodeThatServesAgainWaitsForTheMigrationOnAnotherNodeOfItsGroup) {
+  const RolloutRun run =
+      RunRolloutOn({.nodes = 5, .clone_max = 5, .max_unavailable = 2, .migration_time = absl::Minutes(6)});
+  ASSERT_THAT(run.ends, SizeIs(1)) << run.ends[0].reason();
+  EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << run.ends[0].reason();
+}
+
 TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {
   const RolloutRun run = RunRolloutOn({.migration_time = absl::Minutes(11), .has_readmission = true});
   ASSERT_THAT(run.ends, SizeIs(1));

@@ -42,8 +42,20 @@ absl::Time RecoveryDeadlineWithoutSmokeTests(const NodeRun& run, const StepConte
 }
 
 // Smoke tests have time limits of their own.
-absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
+absl::Time OwnRecoveryDeadline(const NodeRun& run, const StepContext& context) {
   return RecoveryDeadlineWithoutSmokeTests(run, context) + TimeForSmokeTests(context.op, run.node);
+}
+
+// A node that serves again waits for the nodes that were taken out with it. They may have more time, for example to
+// migrate a database, and their own deadlines limit that wait.
+absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
+  absl::Time deadline = OwnRecoveryDeadline(run, context);
+  if (run.step != v1::NODE_STEP_CLUSTER_IDLE) return deadline;
+  for (const NodeRun* const member : context.op.UnderWay()) {
+    if (member->step < v1::NODE_STEP_CLUSTER_IDLE) return absl::InfiniteFuture();
+    deadline = std::max(deadline, OwnRecoveryDeadline(*member, context));
+  }
+  return deadline;
 }
 
 std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) {
