@@ -79,7 +79,7 @@ Peers CountPeers(const ClusterView& view, const v1::ResourceDescription& resourc
     if (is_started && is_healthy == v1::ANSWER_YES) peers.healthy.insert(node);
 
     if (is_routed == v1::ANSWER_NO) {
-      if (host != nullptr && is_healthy != v1::ANSWER_NO) peers.unrouted.insert(node);
+      if (host != nullptr) (is_healthy == v1::ANSWER_NO ? peers.broken : peers.unrouted).insert(node);
     } else if (is_healthy == v1::ANSWER_NO) {
       peers.failing.insert(node);
     } else {

@@ -30,6 +30,8 @@ struct Peers {
   std::set<std::string> unrouted;
   // The node fails its health check, although a load balancer may still send it clients.
   std::set<std::string> failing;
+  // The node fails its health check, and each of its servers is out of service or has failed its last check.
+  std::set<std::string> broken;
 
   // These nodes pass their health check, whatever the state of their servers. The set overlaps with the others.
   std::set<std::string> healthy;

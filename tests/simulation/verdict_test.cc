@@ -114,6 +114,16 @@ TEST(Verdict, ANodeThatServesAgainWaitsForTheMigrationOnAnotherNodeOfItsGroup) {
   EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << run.ends[0].reason();
 }
 
+TEST(Verdict, AnOutageOfAllNodesIsRepairedAlthoughNoLoadBalancerConfirmsIt) {
+  const std::vector<std::string> all = {"node-01", "node-02", "node-03"};
+  const SimSetup setups[] = {{.sick = all, .check_interval = absl::Seconds(20)}, {.sick = all, .has_check_port = true}};
+  for (const SimSetup& setup : setups) {
+    const RolloutRun run = RunRolloutOn(setup);
+    ASSERT_THAT(run.ends, SizeIs(1));
+    EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << setup.has_check_port << ": " << run.ends[0].reason();
+  }
+}
+
 TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {
   const RolloutRun run = RunRolloutOn({.migration_time = absl::Minutes(11), .has_readmission = true});
   ASSERT_THAT(run.ends, SizeIs(1));

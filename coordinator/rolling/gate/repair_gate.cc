@@ -73,6 +73,15 @@ class RepairGate : private GateParts {
     return visit == under_way.end() ? v1::NODE_HEALTH_UNSPECIFIED : (*visit)->health;
   }
 
+  // In an outage of all nodes, a check port never confirms that a node is down, and HAProxy may take minutes. If the
+  // node is as broken as its peers, they are as likely to have clients as it is, and the fix need not wait.
+  std::size_t CountEquallyBroken(const Peers& peers) const {
+    if (!CountPeers(view_, *resource_, {.since = since_}).broken.contains(node_)) return 0;
+    return absl::c_count_if(peers.broken, [this](const std::string& peer) {
+      return AssessNodeHealth(view_, *resource_, peer, since_).health == v1::NODE_HEALTH_UNCLEAR;
+    });
+  }
+
   void JudgeWhoIsLeft() {
     const v1::NodeHealth health = HealthWhenChosen();
     if (health == v1::NODE_HEALTH_SICK) return;
@@ -82,7 +91,7 @@ class RepairGate : private GateParts {
       // It may be the others' agents that are wrong, and clients get what they want.
       const auto is_connected = [this](const std::string& node) { return ConnectedNode(view_, node) != nullptr; };
       const std::size_t others = peers.serving.size() + peers.failing.size() + peers.unrouted.size() +
-                                 absl::c_count_if(peers.unknown, is_connected);
+                                 absl::c_count_if(peers.unknown, is_connected) + CountEquallyBroken(peers);
       if (others >= needed) return;
       return Wait(v1::RESULT_CODE_TOO_FEW_SERVING, absl::StrCat("other instances that might be serving: ", others,
                                                                 ", required by min_serving: ", needed));

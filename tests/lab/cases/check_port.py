@@ -9,7 +9,7 @@ from balancers import edited
 from follow import Visitors
 from harness import check
 from labkit import wars
-from rollouts import PASSED, push
+from rollouts import PASSED, TARGET, push
 from suite import harm
 
 PORT = 8079
@@ -144,6 +144,24 @@ def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
             of_caddy.check_that_nobody_felt_it()
     finally:
         package_archive.remove(lab)
+
+
+def test_full_a_fix_is_deployed_while_every_port_is_closed(lab):
+    """Jetty listens and answers 500 on all nodes, and no balancer can be asked to confirm that they are down."""
+    version = f"5.{time.time_ns() // 1_000_000}"
+    archive = push(lab, wars.counter(version), version)
+    with described_ports(lab), unsteered_haproxy(lab):
+        lab.harms(harm.errors(90))
+        for node in lab.nodes:
+            lab.put(node, TARGET, wars.lacks_its_database())
+            lab.must(node, "systemctl", "restart", "--no-block", "jetty9")
+
+        def is_closed_for_errors(node):
+            page = lab.run("lb-01", "curl", "-fsS", "-m", "5", f"http://{node}:8080/counter/health.jsp")
+            return "error: 500" in page.err and _ask(lab, node).code == CURL_CANNOT_CONNECT
+        lab.wait_until("every node to be broken", lambda: all(map(is_closed_for_errors, lab.nodes)), 90)
+        deployed = lab.jettyfleet("deploy", archive, timeout=600)
+        check(deployed.code == 0 and lab.versions() == {version}, str(deployed))
 
 
 def test_full_a_bad_release_is_taken_back_behind_a_closed_port(lab):
