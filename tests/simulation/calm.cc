@@ -1,5 +1,6 @@
 #include "tests/simulation/calm.h"
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/rolling/model/scenario.h"
@@ -136,6 +137,20 @@ std::vector<std::string> CheckStoppedForSiteData(const SimWorld& world) {
   return violations;
 }
 
+// The instance stays broken until it is started again, which is no fault of the release.
+std::vector<std::string> CheckPausedWithoutRollback(const SimWorld& world) {
+  std::vector<std::string> violations;
+  Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
+  const auto is_of_rollback = [](const HistoryEvent& event) {
+    return event.record.operation_id() == FollowingRollbackId(kSimOperation);
+  };
+  if (absl::c_any_of(world.history().events(), is_of_rollback)) {
+    violations.push_back(absl::StrCat("calm: a good release was rolled back after an outage",
+                                      WhyStopped(world.history(), kSimOperation)));
+  }
+  return violations;
+}
+
 std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
   if (setup.alert_lasts > kShortAlert || (setup.window < absl::Hours(1) && EndedForWindow(world->history()))) return {};
   if (setup.most_cut_connections.has_value() && EndedForConnections(world->history())) return {};
@@ -143,6 +158,7 @@ std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
       absl::StrContains(WhyStopped(world->history(), kSimOperation), kSimSiteDataRefusal)) {
     return CheckStoppedForSiteData(*world);
   }
+  if (world->cluster().has_outage_broken_a_start) return CheckPausedWithoutRollback(*world);
   // Not where a node cannot be fenced, or where the coordinator would go with it; where an instance would not come back
   // as it has to, nothing is touched.
   const Policy& policy = PolicyOf(world->spec());

@@ -149,7 +149,9 @@ class Checker {
       case HistoryEvent::kExposed:
       case HistoryEvent::kCrashed:
       case HistoryEvent::kRestarted:
+        return;
       case HistoryEvent::kFault:
+        if (!event.host.empty()) op_.failed_by_itself_at[event.host] = event.at;
         return;
     }
   }
@@ -252,7 +254,8 @@ class Checker {
         continue;
       }
       if (op_.stays_away.count(node) > 0) continue;
-      if (!IsWholeAgain(node)) Violated("true-success", absl::StrCat(node, " is not whole again"));
+      if (!IsWholeAgain(node) && !HasJustFailedByItself(node))
+        Violated("true-success", absl::StrCat(node, " is not whole again"));
     }
     if (op_.spec.scenario() != v1::SCENARIO_STANDBY) return;
     for (const auto& [name, node] : op_.others_before) {
@@ -412,6 +415,12 @@ class Checker {
     in_force_.erase(lease);
   }
 
+  // A node can pass its health check after its return, and fail again before its load balancer has sent it a client.
+  bool HasJustFailedByItself(const std::string& node) const {
+    const auto failed_at = op_.failed_by_itself_at.find(node);
+    return failed_at != op_.failed_by_itself_at.end() && at_ - failed_at->second < kKnownWithin;
+  }
+
   // Not every fault makes a node anything else than whole.
   bool IsWholeAgain(const std::string& node) const {
     return op_.whole_since_acted.count(node) > 0 || clients_.at("").whole.count(node) > 0;
@@ -436,6 +445,7 @@ class Checker {
     std::set<std::string> was_away;              // at any time
     std::map<std::string, absl::Time> acted_on;  // node to when it was last
     std::set<std::string> whole_since_acted;
+    std::map<std::string, absl::Time> failed_by_itself_at;
     std::set<std::string> served_nobody;  // when it was taken from its clients, or was down by our hand
     std::set<std::string> brought_back;  // held out anew after its end, as by the CIB of a side that was cut off
     // Other applications, each with a node: that served there when it began; stopped there since; served there since.

@@ -306,7 +306,11 @@ void SimCluster::Start(Node* node) {
     Changed(node->name);
   });
   events_->After(bound + absl::Milliseconds(200), [this, node, current] {
-    if (!current() || bad_archives.count(node->serves) > 0 || (start_needs_database && is_database_away)) return;
+    if (!current() || bad_archives.count(node->serves) > 0) return;
+    if (start_needs_database && is_database_away) {
+      has_outage_broken_a_start = true;
+      return;
+    }
     node->http = true;
     if (longest_fill > absl::ZeroDuration()) {
       node->next_at = events_->WallNow() + chance_->Between(absl::ZeroDuration(), longest_fill);

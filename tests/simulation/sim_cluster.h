@@ -218,6 +218,7 @@ class SimCluster {
   absl::Duration migration_time;
   bool is_database_away = false;
   bool start_needs_database = false;
+  bool has_outage_broken_a_start = false;
   // Returns true if the node's instance listens, but fails the described health request because of its archive.
   bool RunsBadArchive(const std::string& name) const {
     const Node& node = nodes().at(name);

@@ -35,6 +35,12 @@ void Note(SimWorld* world, const std::string& text) {
   world->history().Add(world->events().WallNow(), HistoryEvent::kFault, text);
 }
 
+void BreakHttp(SimWorld* world, const std::string& node, absl::Duration how_long) {
+  world->history().Add(world->events().WallNow(), HistoryEvent::kFault, absl::StrCat("HTTP on ", node, " fails")).host =
+      node;
+  world->cluster().BreakHttp(node, how_long);
+}
+
 void Split(SimWorld* world, absl::Duration how_long) {
   std::set<std::string> away = {AnyNode(world)};
   for (const std::string& node : away) Note(world, absl::StrCat("partition: ", node, " is cut off"));
@@ -118,11 +124,8 @@ void Strike(SimWorld* world) {
       return Split(world, down);
     case 9:
       return world->Abort();
-    case 10: {
-      const std::string node = AnyNode(world);
-      Note(world, absl::StrCat("HTTP on ", node, " fails"));
-      return world->cluster().BreakHttp(node, down);
-    }
+    case 10:
+      return BreakHttp(world, AnyNode(world), down);
     case 11:
       return FillDisk(world, down);
     case 12:
@@ -356,10 +359,8 @@ int MisleadWeakCheck(SimWorld* world) {
   if (!world->setup().check_is_weak || !world->chance().Percent(30)) return 0;
   const std::string node = AnyNode(world);
   const absl::Duration how_long = world->chance().Between(absl::Seconds(1), absl::Seconds(30));
-  world->events().After(world->chance().Between(absl::ZeroDuration(), absl::Seconds(60)), [=] {
-    Note(world, absl::StrCat("HTTP on ", node, " fails"));
-    world->cluster().BreakHttp(node, how_long);
-  });
+  world->events().After(world->chance().Between(absl::ZeroDuration(), absl::Seconds(60)),
+                        [=] { BreakHttp(world, node, how_long); });
   return 1;
 }
 
