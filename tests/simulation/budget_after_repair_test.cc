@@ -57,8 +57,8 @@ TEST(BudgetAfterRepair, TheOnlyRepairedNodeIsTakenOutAndDoesNotGetItsBrokenRelea
 TEST(BudgetAfterRepair, ARollbackFollowsIfARepairedNodeStillHasClients) {
   const std::vector<v1::OperationEnded> ends =
       RunRollout({.sick = {"node-01", "node-02"}, .decide = DecideWithFailuresInBake});
-  ASSERT_FALSE(ends.empty());
-  EXPECT_EQ(ends[0].code(), v1::RESULT_CODE_BUDGET_EXCEEDED);
+  // The rollback can pass only with the release of node-03, because the other two were broken with their own.
+  ASSERT_THAT(ends, testing::ElementsAre(HasCode(v1::RESULT_CODE_BUDGET_EXCEEDED), HasCode(v1::RESULT_CODE_PASSED)));
   EXPECT_THAT(ends[0].remark_codes(), testing::Contains(v1::REMARK_CODE_ROLLBACK_FOLLOWS));
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <set>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -70,12 +71,31 @@ std::string ContentOfPeers(const Operation& rollout, std::size_t part, const std
   return own;
 }
 
-// A node that was in quarantine goes back to the release of its peers, and not to the one that it had failed with.
+bool WasBroken(const Operation& rollout, const std::string& node) {
+  return absl::c_any_of(rollout.visits, [&node](const NodeRun& run) { return run.node == node && run.was_broken(); });
+}
+
+// Returns what all nodes that were serving had of that part of the release, or `own` if they did not agree.
+std::string ContentOfServingNodes(const Operation& rollout, std::size_t part, const std::string& own) {
+  std::set<std::string> contents;
+  for (const std::string& peer : NodesToStage(rollout)) {
+    if (!WasBroken(rollout, peer)) contents.insert(InPlaceWhenStaged(rollout, peer, part));
+  }
+  contents.erase("");
+  return !own.empty() && contents.size() == 1 ? *contents.begin() : own;
+}
+
+// A node that was in quarantine or down goes back to the release of its peers, and not to the one that it had failed
+// with.
 std::vector<v1::PartRelease> PartsToRestore(const Operation& rollout, const std::string& node) {
   std::vector<v1::PartRelease> parts = PartChangesOnNode(rollout, node);
-  if (!WasInQuarantine(rollout, node)) return parts;
   for (std::size_t index = 0; index < parts.size(); ++index) {
-    parts[index].set_before_sha256(ContentOfPeers(rollout, index, parts[index].before_sha256()));
+    const std::string own = parts[index].before_sha256();
+    if (WasInQuarantine(rollout, node)) {
+      parts[index].set_before_sha256(ContentOfPeers(rollout, index, own));
+    } else if (WasBroken(rollout, node)) {
+      parts[index].set_before_sha256(ContentOfServingNodes(rollout, index, own));
+    }
   }
   return parts;
 }
