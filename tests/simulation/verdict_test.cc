@@ -9,6 +9,7 @@
 #include "tests/simulation/checker.h"
 #include "tests/simulation/sim_operator.h"
 #include "tests/simulation/sim_world.h"
+#include "tests/simulation/transcript.h"
 
 namespace jettyfleet {
 namespace {
@@ -121,6 +122,19 @@ TEST(Verdict, AnOutageOfAllNodesIsRepairedAlthoughNoLoadBalancerConfirmsIt) {
     const RolloutRun run = RunRolloutOn(setup);
     ASSERT_THAT(run.ends, SizeIs(1));
     EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << setup.has_check_port << ": " << run.ends[0].reason();
+  }
+}
+
+TEST(Verdict, ARollbackLeavesOutALaterNodeThatHasLeftTheCluster) {
+  for (absl::Duration after = absl::Seconds(3); after < absl::Seconds(9); after += absl::Milliseconds(250)) {
+    SimWorld world({.nodes = 4,
+                    .clone_max = 4,
+                    .scenario = v1::SCENARIO_ROLLOUT,
+                    .rollout = SimSetup::Rollout::kBack,
+                    .targets = {"node-01", "node-03"}});
+    world.events().After(after, [&world] { world.RemoveNode("node-03", /*agent_too=*/false); });
+    world.Run();
+    ASSERT_EQ(world.outcome(), v1::OPERATION_STATE_PASSED) << Transcript(world.history(), SimWorld::Start());
   }
 }
 

@@ -11,6 +11,7 @@
 #include "coordinator/rolling/alerts/alert_steps.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/unverified_release.h"
 #include "coordinator/rolling/repair/repair.h"
@@ -58,6 +59,12 @@ absl::Duration GateTimeout(const NodeRun& run, const std::vector<GateProblem>& p
 }
 
 }  // namespace
+
+absl::Time GateBeganAt(const NodeRun& run, const Operation& operation) {
+  const NodeRun* const previous = FindRecentlyAuditedNodeRun(operation, run.Entered(v1::NODE_STEP_GATE));
+  return previous != nullptr ? operation.Since(*previous, v1::NODE_STEP_AUDIT)
+                             : operation.Since(run, v1::NODE_STEP_GATE);
+}
 
 void PollGateFacts(absl::Time since, StepContext* context) {
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll, since);

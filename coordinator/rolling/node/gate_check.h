@@ -11,6 +11,10 @@
 
 namespace jettyfleet {
 
+// A gate that directly follows the previous node's audit begins together with that audit, so that one round of reports
+// serves both. The safety checks are repeated on newer reports before the instance is stopped.
+absl::Time GateBeganAt(const NodeRun& run, const Operation& operation);
+
 // Asks every host for the observations that the safety checks need, if they are older than `since` or than kGatePoll.
 void PollGateFacts(absl::Time since, StepContext* context);
 

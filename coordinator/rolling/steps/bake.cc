@@ -17,11 +17,14 @@
 namespace jettyfleet {
 namespace {
 
-// Returns the nodes of the most recent group.
+// Returns the nodes of the most recent group. A node that was left out, such as one in standby, is not expected to
+// serve.
 std::vector<const NodeRun*> NodesToWatchDuringBake(const Operation& operation) {
   std::vector<const NodeRun*> runs;
   for (const NodeRun& run : operation.visits) {
-    if (run.Group() == operation.visits.back().Group()) runs.push_back(&run);
+    if (!run.report.problem().empty()) continue;
+    if (!runs.empty() && runs.front()->Group() != run.Group()) runs.clear();
+    runs.push_back(&run);
   }
   return runs;
 }

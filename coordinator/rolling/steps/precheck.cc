@@ -3,20 +3,11 @@
 #include <algorithm>
 
 #include "coordinator/rolling/model/node_task.h"
-#include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/rollout/site_files.h"
 
 namespace jettyfleet {
 namespace {
-
-// A gate that directly follows the previous node's audit begins together with that audit, so that one round of reports
-// serves both. The safety checks are repeated on newer reports before the instance is stopped.
-absl::Time GateBeganAt(const NodeRun& run, const Operation& operation) {
-  const NodeRun* const previous = FindRecentlyAuditedNodeRun(operation, run.Entered(v1::NODE_STEP_GATE));
-  return previous != nullptr ? operation.Since(*previous, v1::NODE_STEP_AUDIT)
-                             : operation.Since(run, v1::NODE_STEP_GATE);
-}
 
 StepResult Precheck(const NodeRun& run, StepContext* context) {
   // Asking a maintenance task for its plan, or staging a large tree again, can take minutes, so the safety checks and

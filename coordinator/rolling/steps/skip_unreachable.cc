@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/report/report.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -12,8 +13,9 @@ namespace {
 
 StepResult SkipUnreachable(const NodeRun& run, StepContext* context) {
   const Operation& operation = context->op;
-  const std::string why =
-      WhyNodeIsSkipped(operation, context->view, run.node, operation.Since(run, v1::NODE_STEP_GATE), context->now);
+  // The next step, `precheck`, accepts the same reports, and would refuse or visit a node that was not skipped here.
+  const absl::Time since = GateBeganAt(run, operation);
+  const std::string why = WhyNodeIsSkipped(operation, context->view, run.node, since, context->now);
   if (why.empty()) return StepResult::Done();
   const bool is_held_back = IsLeftToReleaseRule(operation, context->view, run.node);
   v1::NodeReport report = BuildNodeReport(operation, run, context->view, context->input.traffic);
