@@ -442,7 +442,7 @@ void SimWorld::OnChanged() {
   }
   std::set<std::string> away;
   for (const auto& [name, node] : cluster_.nodes()) {
-    if (!node.powered || !node.member) away.insert(name);
+    if (!node.powered || !node.member || node.cut) away.insert(name);
   }
   if (away != away_) history_.Add(events_.WallNow(), HistoryEvent::kAway).nodes = away_ = away;
   // Before what it leads to.
