@@ -57,6 +57,15 @@ TEST(Verdict, AShortOutageAtAnyTimeOnlyDelaysTheRollout) {
   }
 }
 
+TEST(Verdict, AShortOutageDoesNotUseUpTheTimeOfReadyForNext) {
+  for (absl::Duration after = absl::Seconds(10); after < absl::Seconds(24); after += absl::Seconds(1)) {
+    const RolloutRun run =
+        RunRolloutOn({.longest_fill = absl::Seconds(4), .outage_after = after, .outage_lasts = absl::Seconds(15)});
+    ASSERT_THAT(run.ends, SizeIs(1)) << after << ": " << run.ends[0].reason();
+    EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << after << ": " << run.ends[0].reason();
+  }
+}
+
 TEST(Verdict, AnInstanceThatAnOutageHasBrokenAtItsStartIsStartedAgainByFollowingStatus) {
   int paused = 0;
   for (absl::Duration after = absl::Seconds(2); after < absl::Seconds(70); after += absl::Seconds(2)) {

@@ -10,6 +10,7 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/node/node_traffic.h"
+#include "coordinator/rolling/node/site_wait.h"
 #include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
@@ -58,6 +59,8 @@ StepResult AwaitReadinessPage(const std::string& node, const HostView& host, con
         .Until(deadline + grace);
   }
   if (policy.tolerates_timeouts) return StepResult::Done();
+  // The page may fail only because a service that all nodes share is away.
+  RETURN_UNLESS_DONE(AwaitHealthySite(deadline, context));
   const std::string seen = lacks_final_answer
                                ? "the node's agent did not answer; see its log: journalctl -u jettyfleet-agent"
                                : DescribeReadinessAnswer(host, answer);
