@@ -152,6 +152,7 @@ class Checker {
         return;
       case HistoryEvent::kFault:
         if (!event.host.empty()) op_.failed_by_itself_at[event.host] = event.at;
+        without_server_.insert(event.nodes.begin(), event.nodes.end());
         return;
     }
   }
@@ -253,7 +254,7 @@ class Checker {
         if (away_.count(node) == 0) Violated("true-success", absl::StrCat(node, " is still in the cluster"));
         continue;
       }
-      if (op_.stays_away.count(node) > 0) continue;
+      if (op_.stays_away.count(node) > 0 || without_server_.contains(node)) continue;
       if (!IsWholeAgain(node) && !HasJustFailedByItself(node))
         Violated("true-success", absl::StrCat(node, " is not whole again"));
     }
@@ -466,6 +467,8 @@ class Checker {
   };
   std::map<std::string, ClientsOf> clients_ = {{"", {}}};  // by name; "": the operation's own
   std::set<std::string> away_;
+  // No load balancer knows a node that has joined during the run, so it can never be in rotation.
+  std::set<std::string> without_server_;
   std::set<std::string> down_;
   std::map<std::pair<std::string, std::string>, absl::Time> in_force_;  // host and lease: over by then
   std::vector<std::string> violations_;

@@ -41,7 +41,7 @@ struct HistoryEvent {
     kUnserved,      // during a change, every node that answers is out of rotation
     kLeft,          // text: something of ours is in force though the operation is over
     kNotAtRest,     // text: the runner reported an error
-    kFault,         // text, host: if HTTP fails by itself, its node
+    kFault,         // text, host: the node whose HTTP fails by itself, nodes: one that joins the cluster
     kRuleWritten,   // host, over_by: a rule keeps Jetty down on that node until then
     kAddressMoved,  // host: the virtual IP runs there from now on; empty: it runs nowhere
     kAlert,         // text: this alert fires from now on; empty: none does

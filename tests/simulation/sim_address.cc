@@ -31,6 +31,7 @@ bool SimAddress::MayRunOn(const std::string& name) const {
 
 std::string SimAddress::Placement(const std::string& excluded) const {
   if (!node_.empty() && node_ != excluded && MayRunOn(node_)) return node_;
+  if (!predicted_.empty() && predicted_ != excluded && MayRunOn(predicted_)) return predicted_;
   for (const auto& [name, unused] : cluster_->nodes()) {
     if (name != excluded && MayRunOn(name)) return name;
   }
@@ -75,6 +76,7 @@ void SimAddress::AddPrediction(const v1::PredictTransition& question, bool insta
   const bool has_to_leave = node_leaves || (follows_jetty_ && instance_leaves);
   const std::string target = Placement(has_to_leave ? question.node() : "");
   if (target != node_) {
+    predicted_ = target;
     // A lost node is fenced, and nothing is stopped there.
     const bool is_lost = question.cause() == v1::PredictTransition::CAUSE_NODE_LOST && node_ == question.node();
     if (!node_.empty() && !is_lost) AddAddressOperation("stop", node_, leaving);

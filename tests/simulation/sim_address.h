@@ -46,6 +46,8 @@ class SimAddress {
   SimCluster* const cluster_;
   const bool follows_jetty_;
   std::string node_;
+  // The cluster moves the address to where crm_simulate has said, because both use the same scheduler.
+  mutable std::string predicted_;
   bool is_moving_ = false;
 };
 

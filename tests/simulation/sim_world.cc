@@ -197,7 +197,7 @@ void SimWorld::AddAgent(const std::string& host) {
 
 void SimWorld::AddNode() {
   const std::string name = absl::StrCat("node-0", cluster_.nodes().size() + 1);
-  history_.Add(events_.WallNow(), HistoryEvent::kFault, absl::StrCat(name, " joins the cluster"));
+  history_.Add(events_.WallNow(), HistoryEvent::kFault, absl::StrCat(name, " joins the cluster")).nodes = {name};
   AddAgent(name);
   cluster_.AddNode(name);
   if (!coordinator().dead()) agents_.at(name)->SetPeer(&coordinator());
