@@ -63,7 +63,8 @@ def test_the_budget_applies_again_once_the_broken_node_serves(lab):
     report = lab.wait_for_end(lab.rollout_in_background("--archive", archive), 300)
     # A good release ends the node's quarantine, which the next test needs whether this one passes or not.
     _mended(lab, war=None, nodes=[])
-    check(report["code"] == "RESULT_CODE_BUDGET_EXCEEDED" and "failed; the limit is 0" in report["reason"], str(report))
+    check(report["code"] == "RESULT_CODE_BUDGET_EXCEEDED" and "test requests" in report["reason"], str(report))
+    check([(one["node"], one["verdict"]) for one in report["realTraffic"]] == [(node, "VERDICT_WORSE")], str(report))
     check(report["keptOut"] == [node], str(report))
     check("REMARK_CODE_ROLLBACK_OMITTED" in {remark["code"] for remark in report["codedRemarks"]}, str(report))
 
