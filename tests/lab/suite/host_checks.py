@@ -43,9 +43,11 @@ def checks() -> dict[str, Check]:
     commit, _ = new_files.compared_with()
     sources = [name for name in new_files.new_since(commit) if new_files.kind(name) == "C++"] if commit else []
     return {
-        NEW_SEEDS: Check(["bazel-bin/tests/simulation/simulation_test", "--first={seed}", "--schedules=1500"], []),
+        NEW_SEEDS: Check(
+            ["scripts/in-debian12", "bazel-bin/tests/simulation/simulation_test", "--first={seed}", "--schedules=1500"],
+            []),
         "simulation.aftermath": Check(
-            ["bazel-bin/tests/simulation/aftermath_test", "--first={seed}", "--schedules=400"],
+            ["scripts/in-debian12", "bazel-bin/tests/simulation/aftermath_test", "--first={seed}", "--schedules=400"],
             ["coordinator/readmission", "coordinator/rolling"]),
         "quickstart": Check(["tests/lab/quickstart_test.sh"], ["quickstart", "scripts", "tests/lab/labkit"]),
         "rpmlint": Check(["tests/scripts/rpmlint_test.sh"], ["deploy", "debian", "scripts/build-packages"]),
