@@ -47,13 +47,13 @@ absl::Time OwnRecoveryDeadline(const NodeRun& run, const StepContext& context) {
 }
 
 // A node that serves again waits for the nodes that were taken out with it. They may have more time, for example to
-// migrate a database, and their own deadlines limit that wait.
+// migrate a database. The margin lets the node that is late be the one that fails.
 absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
+  constexpr absl::Duration kMargin = absl::Seconds(1);
   absl::Time deadline = OwnRecoveryDeadline(run, context);
   if (run.step != v1::NODE_STEP_CLUSTER_IDLE) return deadline;
   for (const NodeRun* const member : context.op.UnderWay()) {
-    if (member->step < v1::NODE_STEP_CLUSTER_IDLE) return absl::InfiniteFuture();
-    deadline = std::max(deadline, OwnRecoveryDeadline(*member, context));
+    if (member->node != run.node) deadline = std::max(deadline, OwnRecoveryDeadline(*member, context) + kMargin);
   }
   return deadline;
 }
