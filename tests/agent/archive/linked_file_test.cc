@@ -30,6 +30,7 @@ class LinkedFileTest : public testing::Test, public TestNode {
 };
 
 TEST_F(LinkedFileTest, StaysBesideItsLibraries) {
+  if (!kIsRealRoot) GTEST_SKIP() << "only a link that root owns may lead to another directory";
   WriteBytes(At("srv/app-1.jar"), "one");
   chmod(At("srv/app-1.jar").c_str(), 0550);
   Relink("../srv/app-1.jar");

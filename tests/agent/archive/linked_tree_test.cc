@@ -299,6 +299,7 @@ TEST_F(LinkedTreeTest, UnpacksNothingInWebapps) {
 }
 
 TEST_F(LinkedTreeTest, OnlyRootChoosesWhereTreesAreUnpacked) {
+  if (!kIsRealRoot) GTEST_SKIP() << "only a link that root owns may lead to another directory";
   fs::create_directories(At("elsewhere/1"));
   Relink("../elsewhere/1");
   Deploy(TreeVersion("2"));

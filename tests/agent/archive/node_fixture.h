@@ -86,8 +86,9 @@ inline const bool kIsRealRoot = geteuid() == 0;
 // Returns false if this process cannot have mounts of its own.
 inline bool HasOwnMounts() {
   static const bool has_own_mounts = [] {
-    const std::string user = absl::StrCat("0 ", geteuid(), " 1");
-    const std::string group = absl::StrCat("0 ", getegid(), " 1");
+    // The process keeps its own IDs. As user 0 it would try to set its groups, which the new namespace forbids.
+    const std::string user = absl::StrCat(geteuid(), " ", geteuid(), " 1");
+    const std::string group = absl::StrCat(getegid(), " ", getegid(), " 1");
     if (unshare(kIsRealRoot ? CLONE_NEWNS : CLONE_NEWNS | CLONE_NEWUSER) < 0) return false;
     if (!kIsRealRoot) {
       std::ofstream("/proc/self/setgroups") << "deny";

@@ -69,6 +69,7 @@ TEST_F(TreePruningTest, WhatTheSiteWroteStaysAndIsReportedUntilItIsRemoved) {
 }
 
 TEST_F(TreePruningTest, NeverCrossesAMountAndNorDoesThePrintedCommand) {
+  if (!kIsRealRoot) GTEST_SKIP() << "only root may run the printed umount";
   if (!HasOwnMounts()) GTEST_SKIP() << "no mount namespace";
   Deploy(TreeVersion("2", {{"documents/README", "x"}}));
   const std::string tree = Deployed();
