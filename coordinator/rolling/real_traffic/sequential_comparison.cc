@@ -87,9 +87,18 @@ void SequentialComparison::AddEvidenceAgainstPeers(const Interval& interval) {
   if (ratio > 1) ++intervals_against_node_;
 }
 
+// In a past of a few requests, two errors by chance would make any number of errors look usual. The requests that are
+// missing are therefore taken from the peers.
+double SequentialComparison::MostUsualCostPerRequest() const {
+  RequestCost sample = past_;
+  const double missing = std::max(0.0, std::min(kFewestPastRequests - past_.requests, run_.peers.requests));
+  sample.Add({missing, missing * run_.peers.PerRequest()});
+  return (sample.cost + std::sqrt(sample.cost)) / std::max(1.0, sample.requests);
+}
+
 void SequentialComparison::AddEvidenceAgainstPast(const Interval& interval) {
   const double requests = std::max(0.0, interval.share * (interval.node.requests + interval.peers.requests));
-  const double usual = tolerance_ * requests * (past_.cost + std::sqrt(past_.cost)) / std::max(1.0, past_.requests);
+  const double usual = tolerance_ * requests * MostUsualCostPerRequest();
   const double like_peers = interval.peers.cost * interval.share / std::max(0.1, 1 - interval.share);
   cost_by_past_ += past_.PerRequest() * requests;
   has_excuse_ = interval.excused > 0 || (has_excuse_ && interval.node.cost <= 0);

@@ -74,6 +74,7 @@ class SequentialComparison {
   void AddEvidenceAgainstPeers(const Interval& interval);
   void AddEvidenceAgainstPast(const Interval& interval);
   void AddToFlood(const Interval& interval);
+  double MostUsualCostPerRequest() const;
   double Evidence() const;
   double Threshold() const;
   bool HasSiteCostRisen() const;

@@ -111,6 +111,23 @@ TEST(SequentialComparison, AFaultIsFoundAfterHoursWithoutOne) {
   EXPECT_TRUE(comparison.IsWorse());
 }
 
+TEST(SequentialComparison, TwoErrorsInAShortPastDoNotHideAFault) {
+  SequentialComparison comparison({}, {5, 2});
+  for (int second = 0; second < 40; ++second) {
+    const double on_peer = second % 5 == 0 ? 1 : 0;
+    comparison.Add({.node = {4, 2}, .peers = {4, on_peer}, .site = {8, 2 + on_peer}, .share = 0.5, .excused = 0.1});
+  }
+  EXPECT_TRUE(comparison.IsWorse());
+}
+
+TEST(SequentialComparison, LostSessionsAreStillExcusedAfterAShortPast) {
+  SequentialComparison comparison({}, {5, 2});
+  for (int second = 0; second < 300; ++second) {
+    comparison.Add({.node = {4, 1}, .peers = {4, 0}, .site = {8, 1}, .share = 0.5, .excused = 1});
+    ASSERT_FALSE(comparison.IsWorse()) << second;
+  }
+}
+
 TEST(SequentialComparison, ASuspicionEndsWhenTheErrorsDo) {
   SequentialComparison comparison({}, {300, 0});
   comparison.Add({{10, 2}, {20, 0}, {30, 2}, 1.0 / 3});
