@@ -29,6 +29,8 @@ struct OperationInput {
   // These are the agents' answers to the operation's actions, by action id.
   std::map<std::string, v1::ActionResult> results;
   TrafficView traffic;
+  // The traffic probe was first told to stop at this time. Its last requests may still be under way.
+  std::optional<absl::Time> traffic_stopped_at;
   // This text describes the firing alerts that keep the next node from leaving. It is empty if there are none.
   std::string alerts;
   // If this is set, `alerts` says why Prometheus has not answered, and it is unknown whether anything fires.

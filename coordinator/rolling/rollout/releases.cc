@@ -173,11 +173,6 @@ v1::MarkReleases MarksAtEnd(const StepContext& context) {
   return OfAllParts(context, [&](const Part& part) { return Seal(context, part); });
 }
 
-absl::Time SealEndedAt(const Operation& operation) {
-  const IssuedAction* const last = operation.LastAttempt(SealPurpose(operation));
-  return last != nullptr && last->ended ? last->ended_at : absl::InfinitePast();
-}
-
 std::string SealRemark(const Operation& operation) {
   const bool seals =
       operation.policy.changes_release() && operation.policy.release != Policy::Release::kSameAsServingNodes;

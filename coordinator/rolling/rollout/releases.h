@@ -28,9 +28,6 @@ std::string SealPurpose(const Operation& operation);
 // no node could catch up with it, and no rule may demand it.
 bool IsNodesOwn(const Policy& policy, const v1::RolloutPart& part);
 
-// Returns when the last attempt to seal the rule ended, or the infinite past.
-absl::Time SealEndedAt(const Operation& operation);
-
 // That more may serve than is served, and why, in one line; empty: nothing to say.
 std::string SealRemark(const Operation& operation);
 

@@ -82,6 +82,7 @@ struct OperationDesk::Running final : Dispatcher {
       case TrafficCommand::kNewVisitors:
         return OnEachProbe([](TrafficProbe& each) { each.Reconnect(/*as_new_visitor=*/true); });
       case TrafficCommand::kStop:
+        if (!input.traffic_stopped_at.has_value()) input.traffic_stopped_at = desk.clock_.WallNow();
         return OnEachProbe([](TrafficProbe& each) { each.Stop(); });
     }
   }

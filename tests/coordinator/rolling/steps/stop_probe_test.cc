@@ -15,7 +15,16 @@ TEST(StopProbeTest, WaitsALimitedTimeForTheLastRequests) {
   const StepRun stopping = RunStep(kStopProbeStep, AllVisited(), site, kNow);
   EXPECT_TRUE(stopping.waits());
   EXPECT_EQ(stopping.decided, "traffic stop\n");
+  site.traffic_stopped_at = Noon() + kNow;
   EXPECT_TRUE(RunStep(kStopProbeStep, AllVisited(), site, stopping.result.wait().until - Noon()).result.done());
+}
+
+// Prometheus or an extended bake time can keep the operation from this step for minutes.
+TEST(StopProbeTest, TheTimeBeginsWhenTheProbeIsStopped) {
+  const absl::Duration late = kNow + absl::Minutes(5);
+  Situation site = HealthySite(late);
+  site.traffic.running = true;
+  EXPECT_TRUE(RunStep(kStopProbeStep, AllVisited(), site, late).waits());
 }
 
 TEST(StopProbeTest, TheLastRequestsCountAgainstTheBudget) {
