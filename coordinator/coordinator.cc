@@ -508,7 +508,14 @@ class Parts final : public Coordinator {
   RouteDesk routes_{desk_, changes_, look_};
   RecoverDesk recover_{desk_, agents_, changes_, claims_, events_};
   Suspicions suspicions_{registry_, agents_, events_};
-  StrayDesk strays_{desk_, agents_, journal_, claims_, events_};
+  StrayDesk strays_{
+      registry_,
+      clock_,
+      agents_,
+      journal_,
+      {.post = [this](absl::Duration delay, std::function<void()> call) { core_.PostAfter(delay, std::move(call)); },
+       .holder = std::bind_front(&ClusterClaims::HolderOf, &claims_),
+       .add_event = std::bind_front(&EventLog::Add, &events_)}};
   ReadmissionController readmission_{
       registry_,
       clock_,

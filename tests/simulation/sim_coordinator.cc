@@ -94,15 +94,9 @@ absl::Status SimCoordinator::Resume() {
 
 absl::Status SimCoordinator::StartReadmission(NoteStore* notes, ReadmissionController::Decider decide) {
   ReadmissionController::Hooks hooks{.decide = std::move(decide)};
-  hooks.post = [this](absl::Duration delay, std::function<void()> call) {
-    events_->After(std::max(delay, decision_time), [this, call = std::move(call)] {
-      if (!dead_) call();
-    });
-  };
+  hooks.post = std::bind_front(&SimCoordinator::Post, this);
   hooks.holder = [this](const std::string&) { return Holder(); };
-  hooks.add_event = [this](const std::string&, const std::string& host, const std::string& text) {
-    history_->Add(events_->WallNow(), HistoryEvent::kFault, absl::StrCat("event of ", host, ": ", text));
-  };
+  hooks.add_event = std::bind_front(&SimCoordinator::AddEvent, this);
   hooks.work_on_release = [this](const std::string&, const ReleaseWork& work, ReadmissionController::Done done) {
     events_->After(absl::Milliseconds(5), [this, work, done = std::move(done)] {
       if (!dead_) done(BeginCatchUp(work));
@@ -217,6 +211,16 @@ void SimCoordinator::Pause(bool pause) {
   Dirty();
 }
 
+void SimCoordinator::Post(absl::Duration delay, std::function<void()> call) {
+  events_->After(std::max(delay, decision_time), [this, call = std::move(call)] {
+    if (!dead_) call();
+  });
+}
+
+void SimCoordinator::AddEvent(const std::string& /*cluster*/, const std::string& host, const std::string& text) {
+  history_->Add(events_->WallNow(), HistoryEvent::kFault, absl::StrCat("event of ", host, ": ", text));
+}
+
 void SimCoordinator::Dirty() {
   if (readmission_ != nullptr && !dead_) readmission_->OnChanged(kSimCluster);
   if (dirty_ || dead_) return;
@@ -224,6 +228,7 @@ void SimCoordinator::Dirty() {
   events_->At(std::max(events_->WallNow(), stepped_at_ + decision_time), [this] {
     dirty_ = false;
     Step();
+    strays_.OnChanged(kSimCluster);
   });
 }
 
@@ -327,6 +332,7 @@ void SimCoordinator::Traffic(const TrafficCommand& command) {
     case TrafficCommand::kNewVisitors:
       return;  // its users are bound to no node
     case TrafficCommand::kStop:
+      if (!input_.traffic_stopped_at.has_value()) input_.traffic_stopped_at = Now();
       // Requests that are under way are waited for.
       events_->After(kTrafficEnds, [this] {
         input_.traffic.running = false;

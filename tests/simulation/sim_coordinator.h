@@ -19,6 +19,7 @@
 #include "coordinator/server/outlet/change_outlet.h"
 #include "coordinator/server/readmission/controller.h"
 #include "coordinator/server/rolling/operation_runner.h"
+#include "coordinator/server/rolling/stray_desk.h"
 #include "tests/simulation/event_queue.h"
 #include "tests/simulation/history.h"
 #include "tests/simulation/sim_agent.h"
@@ -108,6 +109,8 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
 
   HostKey KeyOf(const std::string& host) const;
   void Answer(const v1::ActionResult& result);
+  void Post(absl::Duration delay, std::function<void()> call);
+  void AddEvent(const std::string& cluster, const std::string& host, const std::string& text);
   void Dirty();
   void Step();
   void StepChange();
@@ -148,6 +151,13 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   std::map<std::string, Question> questions_;  // by action id
   ClusterView believed_;
   std::unique_ptr<ReadmissionController> readmission_;
+  StrayDesk strays_{registry_,
+                    clock_,
+                    *this,
+                    *journal_,
+                    {.post = std::bind_front(&SimCoordinator::Post, this),
+                     .holder = [this](const std::string&) { return Holder(); },
+                     .add_event = std::bind_front(&SimCoordinator::AddEvent, this)}};
 
   struct RunningChange {
     std::string id;

@@ -7,7 +7,6 @@
 #include "absl/strings/str_split.h"
 #include "common/log.h"
 #include "common/proto_time.h"
-#include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/hold/leases.h"
@@ -35,6 +34,14 @@ v1::Action RemovalOf(const v1::CibEntryFact& entry) {
 
 }  // namespace
 
+void StrayDesk::Schedule(const std::string& cluster, absl::Duration delay) {
+  if (!scheduled_.emplace(cluster, delay).second) return;
+  hooks_.post(delay, [this, cluster, delay] {
+    scheduled_.erase({cluster, delay});
+    Step(cluster);
+  });
+}
+
 void StrayDesk::Step(const std::string& cluster) {
   const ClusterView* const view = registry_.Find(cluster);
   const HostView* const dc = view == nullptr ? nullptr : DcView(*view);
@@ -42,7 +49,7 @@ void StrayDesk::Step(const std::string& cluster) {
   std::erase_if(removals_, [&](const auto& removal) {
     return removal.first.first == cluster && FindCibEntry(*dc, removal.first.second) == nullptr;
   });
-  const std::string running = claims_.HolderOf(cluster);
+  const std::string running = hooks_.holder(cluster);
   // What follows may change the view.
   const std::vector<v1::CibEntryFact> ours(dc->report.cib().ours().begin(), dc->report.cib().ours().end());
   bool again = false;
@@ -56,7 +63,7 @@ void StrayDesk::Step(const std::string& cluster) {
     Pursue(entry, operation, ended, *view);
     again = true;
   }
-  if (again) later_.Post(cluster, kStraysAgain);
+  if (again) Schedule(cluster, kStraysAgain);
 }
 
 void StrayDesk::Pursue(const v1::CibEntryFact& entry, const std::string& operation, absl::Time ended,
@@ -90,10 +97,11 @@ void StrayDesk::Remove(const v1::CibEntryFact& entry, const std::string& operati
     }
   };
   removals_[key] = {agents_.Ask(view.cluster, host, action, kRemovalPatience, answered), now};
-  events_.Add(view.cluster, host,
-              absl::StrCat("the CIB still contains entry ", entry.id(), " of operation ", operation,
-                           ", which has ended; jettyfleet is removing the entry. A pcs command may have written back "
-                           "an older copy of the configuration"));
+  hooks_.add_event(
+      view.cluster, host,
+      absl::StrCat("the CIB still contains entry ", entry.id(), " of operation ", operation,
+                   ", which has ended; jettyfleet is removing the entry. A pcs command may have written back "
+                   "an older copy of the configuration"));
 }
 
 absl::Time StrayDesk::EndOf(const std::string& operation) const {

@@ -11,6 +11,9 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/claim/cluster_claims.h"
+#include "coordinator/core/core_loop.h"
+#include "coordinator/server/event/event_log.h"
 #include "tests/coordinator/fleet/editable_view.h"
 #include "tests/coordinator/rolling/healthy_view.h"
 #include "tests/testing/coordinator/fake_agents.h"
@@ -103,7 +106,14 @@ class StrayDeskTest : public testing::Test {
   ClusterClaims claims_{journal_, SystemClock()};
   ClusterClaims::Claim running_;
   EventLog events_{core_, journal_, SystemClock()};
-  StrayDesk desk_{{core_, registry_, SystemClock()}, agents_, journal_, claims_, events_};
+  StrayDesk desk_{
+      registry_,
+      SystemClock(),
+      agents_,
+      journal_,
+      {.post = [this](absl::Duration delay, std::function<void()> call) { core_.PostAfter(delay, std::move(call)); },
+       .holder = std::bind_front(&ClusterClaims::HolderOf, &claims_),
+       .add_event = std::bind_front(&EventLog::Add, &events_)}};
   std::thread thread_;
 };
 
