@@ -151,6 +151,29 @@ std::vector<std::string> CheckPausedWithoutRollback(const SimWorld& world) {
   return violations;
 }
 
+// Returns true if the node that was off has been left out of the plan, and an agent then found an instance that the
+// release rule would stop.
+bool HasReturnedDuringPreparation(const SimSetup& setup, const History& history) {
+  bool is_left_out = false;
+  for (const HistoryEvent& event : history.events()) {
+    if (event.record.has_step_entered()) return false;
+    is_left_out = is_left_out || absl::c_linear_search(event.record.nodes_planned().absent_nodes(), setup.off_node);
+    if (event.record.action_ended().result().message() == kSimWouldBeStopped) return is_left_out;
+  }
+  return false;
+}
+
+// The rollout must neither stop that node under its clients nor leave it serving the old release.
+std::vector<std::string> CheckRefusedForReturnedNode(const SimWorld& world) {
+  std::vector<std::string> violations;
+  Expect("rollout", v1::OPERATION_STATE_REFUSED, world, &violations);
+  const std::string why = WhyStopped(world.history(), kSimOperation);
+  if (!absl::StrContains(why, world.setup().off_node)) {
+    violations.push_back(absl::StrCat("calm: the refusal does not name the node that has returned", why));
+  }
+  return violations;
+}
+
 std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
   if (setup.alert_lasts > kShortAlert || (setup.window < absl::Hours(1) && EndedForWindow(world->history()))) return {};
   if (setup.most_cut_connections.has_value() && EndedForConnections(world->history())) return {};
@@ -159,6 +182,7 @@ std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
     return CheckStoppedForSiteData(*world);
   }
   if (world->cluster().has_outage_broken_a_start) return CheckPausedWithoutRollback(*world);
+  if (HasReturnedDuringPreparation(setup, world->history())) return CheckRefusedForReturnedNode(*world);
   // Not where a node cannot be fenced, or where the coordinator would go with it; where an instance would not come back
   // as it has to, nothing is touched.
   const Policy& policy = PolicyOf(world->spec());
