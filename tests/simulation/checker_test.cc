@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -200,6 +201,48 @@ TEST(Checker, SeesASuccessThatIsNone) {
       .record.mutable_operation_ended()
       ->set_state(v1::OPERATION_STATE_PASSED);
   EXPECT_TRUE(Fires("true-success", CheckHistory(history, false)));
+}
+
+// Returns true if the checker objects to an operation that passes after 60 s, although node-01 is not back in rotation.
+bool ObjectsToSuccess(bool is_rollback, const std::function<void(History*)>& add_cause) {
+  History history;
+  const auto record = [&history](int seconds) {
+    return &history.Add(SimWorld::Start() + absl::Seconds(seconds), HistoryEvent::kDurable).record;
+  };
+  record(0)->mutable_operation_began()->mutable_spec()->mutable_rollout()->set_rolls_back(is_rollback ? "d0" : "");
+  record(0)->mutable_nodes_planned()->add_nodes("node-01");
+  v1::MilestoneReached* const left = record(10)->mutable_milestone_reached();
+  left->set_node("node-01");
+  left->set_step(v1::NODE_STEP_LEAVE);
+  add_cause(&history);
+  record(60)->mutable_operation_ended()->set_state(v1::OPERATION_STATE_PASSED);
+  return Fires("true-success", CheckHistory(history, false));
+}
+
+TEST(Checker, ExcusesOnlyTheNodeThatHasJustFailedByItself) {
+  const auto fails = [](const char* node, int seconds) {
+    return [=](History* history) {
+      history->Add(SimWorld::Start() + absl::Seconds(seconds), HistoryEvent::kFault).host = node;
+    };
+  };
+  EXPECT_FALSE(ObjectsToSuccess(/*is_rollback=*/false, fails("node-01", 56)));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, fails("node-01", 55)));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, fails("node-02", 56)));
+}
+
+std::function<void(History*)> EventOfNode(HistoryEvent::Kind kind, const char* node) {
+  return [=](History* history) { history->Add(SimWorld::Start() + absl::Seconds(20), kind).nodes = {node}; };
+}
+
+TEST(Checker, ExcusesOnlyTheNodeThatHasJoinedWithoutAServer) {
+  EXPECT_FALSE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kFault, "node-01")));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kFault, "node-04")));
+}
+
+TEST(Checker, ExcusesANodeThatIsAwayInARollbackButNotInARollout) {
+  EXPECT_FALSE(ObjectsToSuccess(/*is_rollback=*/true, EventOfNode(HistoryEvent::kAway, "node-01")));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/true, EventOfNode(HistoryEvent::kAway, "node-02")));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kAway, "node-01")));
 }
 
 }  // namespace

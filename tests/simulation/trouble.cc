@@ -36,8 +36,10 @@ void Note(SimWorld* world, const std::string& text) {
 }
 
 void BreakHttp(SimWorld* world, const std::string& node, absl::Duration how_long) {
-  world->history().Add(world->events().WallNow(), HistoryEvent::kFault, absl::StrCat("HTTP on ", node, " fails")).host =
-      node;
+  HistoryEvent& fault =
+      world->history().Add(world->events().WallNow(), HistoryEvent::kFault, absl::StrCat("HTTP on ", node, " fails"));
+  // The checker excuses only a node that had recovered before it failed.
+  if (world->cluster().Serves(node)) fault.host = node;
   world->cluster().BreakHttp(node, how_long);
 }
 

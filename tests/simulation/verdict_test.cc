@@ -147,6 +147,19 @@ TEST(Verdict, ARollbackLeavesOutALaterNodeThatHasLeftTheCluster) {
   }
 }
 
+TEST(Verdict, TheNodeThatIsStillStartingStopsItsGroupAndNothingIsRolledBack) {
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    const RolloutRun run = RunRolloutOn({.seed = seed,
+                                         .nodes = 5,
+                                         .clone_max = 5,
+                                         .max_unavailable = 2,
+                                         .migration_time = absl::Minutes(11),
+                                         .has_readmission = true});
+    ASSERT_THAT(run.ends, SizeIs(1)) << seed;
+    EXPECT_EQ(run.ends[0].code(), v1::RESULT_CODE_STILL_STARTING) << run.ends[0].reason();
+  }
+}
+
 TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {
   const RolloutRun run = RunRolloutOn({.migration_time = absl::Minutes(11), .has_readmission = true});
   ASSERT_THAT(run.ends, SizeIs(1));
