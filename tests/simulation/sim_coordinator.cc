@@ -10,6 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
+#include "coordinator/hold/leases.h"
 #include "coordinator/rolling/procedure/procedures.h"
 #include "coordinator/rolling/rollout/catch_up.h"
 #include "coordinator/rolling/rollout/suspect_release.h"
@@ -214,6 +216,22 @@ void SimCoordinator::Pause(bool pause) {
 void SimCoordinator::Post(absl::Duration delay, std::function<void()> call) {
   events_->After(std::max(delay, decision_time), [this, call = std::move(call)] {
     if (!dead_) call();
+  });
+}
+
+// The owner of held nodes says which bans of a virtual IP have to stay. In a run without that owner, all of them stay.
+void SimCoordinator::PostStrayRemoval(absl::Duration delay, std::function<void()> call) {
+  Post(delay, [this, call = std::move(call)] {
+    const HostView* const dc = DcView(view());
+    if (readmission_ != nullptr || dc == nullptr) return call();
+    Registry::Holds holds;
+    for (const v1::CibEntryFact& entry : dc->report.cib().ours()) {
+      if (IsAddressBanOf(entry, OperationOf(entry))) holds.quarantine_bans.insert(entry.id());
+    }
+    if (holds.quarantine_bans.empty()) return call();
+    registry_.SetHolds(kSimCluster, std::move(holds));
+    call();
+    registry_.SetHolds(kSimCluster, {});
   });
 }
 

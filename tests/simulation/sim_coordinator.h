@@ -110,6 +110,7 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   HostKey KeyOf(const std::string& host) const;
   void Answer(const v1::ActionResult& result);
   void Post(absl::Duration delay, std::function<void()> call);
+  void PostStrayRemoval(absl::Duration delay, std::function<void()> call);
   void AddEvent(const std::string& cluster, const std::string& host, const std::string& text);
   void Dirty();
   void Step();
@@ -155,7 +156,7 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
                     clock_,
                     *this,
                     *journal_,
-                    {.post = std::bind_front(&SimCoordinator::Post, this),
+                    {.post = std::bind_front(&SimCoordinator::PostStrayRemoval, this),
                      .holder = [this](const std::string&) { return Holder(); },
                      .add_event = std::bind_front(&SimCoordinator::AddEvent, this)}};
 
