@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/strip.h"
+#include "coordinator/rolling/decide.h"
 #include "tests/simulation/checker.h"
 #include "tests/simulation/sim_operator.h"
 #include "tests/simulation/sim_world.h"
@@ -158,6 +159,51 @@ TEST(Verdict, TheNodeThatIsStillStartingStopsItsGroupAndNothingIsRolledBack) {
     ASSERT_THAT(run.ends, SizeIs(1)) << seed;
     EXPECT_EQ(run.ends[0].code(), v1::RESULT_CODE_STILL_STARTING) << run.ends[0].reason();
   }
+}
+
+TEST(Verdict, ARollbackThatMissesItsDeadlinePassesOnceItsNodeHasClients) {
+  const auto with_short_deadline = [](Operation operation, const ClusterView& view, const OperationInput& input,
+                                      absl::Time now) {
+    const bool is_starting = operation.Current() != nullptr && operation.Current()->step >= v1::NODE_STEP_RESTORE;
+    if (is_starting && !operation.is_stopped()) operation.spec.mutable_step_deadline()->set_seconds(1);
+    return Decide(operation, view, input, now);
+  };
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    const RolloutRun run = RunRolloutOn({.seed = seed,
+                                         .rollout = SimSetup::Rollout::kBack,
+                                         .targets = {"node-01"},
+                                         .check_interval = absl::Seconds(5),
+                                         .decide = with_short_deadline,
+                                         .has_check_port = true});
+    ASSERT_THAT(run.ends, SizeIs(1));
+    EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED);
+    EXPECT_THAT(run.ends[0].reason(), HasSubstr("--step-deadline"));
+  }
+}
+
+TEST(Verdict, TheBanOfAVirtualIpIsNoStrayEntryBetweenARolloutAndItsRollback) {
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
+                  .targets = {"node-01"},
+                  .address_node = "node-01",
+                  .address_follows_jetty = true,
+                  .archive_is_faulty = true,
+                  .has_readmission = true});
+  SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+  world.RunFor(absl::Seconds(3));
+  ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+  for (int second = 0; second < 180; ++second) {
+    world.RunFor(absl::Seconds(1));
+    person.BeginFollowingOperation();
+  }
+  std::vector<std::string> order;
+  for (const HistoryEvent& event : world.history().events()) {
+    if (event.kind != HistoryEvent::kBegun) continue;
+    if (event.action.has_switch_archive()) order.push_back("switch");
+    if (event.action.remove_cib_lease().lease_id().ends_with("-ip")) order.push_back("unban");
+  }
+  ASSERT_GE(order.size(), 3);
+  order.resize(3);
+  EXPECT_THAT(order, ElementsAre("switch", "switch", "unban"));
 }
 
 TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {

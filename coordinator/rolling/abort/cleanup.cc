@@ -185,6 +185,17 @@ StepResult AwaitInstanceAndClearFaultFailures(const NodeRun& run, const CleanupP
   return result;
 }
 
+// A rollback that has only missed a deadline may still pass, so it waits until the load balancers have the node again.
+StepResult AwaitRotationAfterLateRollback(const NodeRun& run, const CleanupPlan& plan, StepContext* context) {
+  const Operation& operation = context->op;
+  const bool may_pass = operation.policy.tolerates_timeouts &&
+                        operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE &&
+                        operation.visits.size() >= operation.nodes.size() && run.HasReached(v1::NODE_STEP_HTTP_READY) &&
+                        ExpectsInstanceBack(run, *context);
+  if (!may_pass || plan.stays_out || context->now >= plan.wait_until) return StepResult::Done();
+  return ReturnAllApplicationsToRotation(run, context).Until(plan.wait_until);
+}
+
 }  // namespace
 
 StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
@@ -225,6 +236,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
     RETURN_UNLESS_DONE(FinishSmokeTests(run, context));
   }
   RETURN_UNLESS_DONE(plan.stays_out ? kept_out : UndoServerLeases(run, context));
+  RETURN_UNLESS_DONE(AwaitRotationAfterLateRollback(run, plan, context));
   return undo;
 }
 
