@@ -288,6 +288,26 @@ def test_full_a_node_that_was_off_serves_only_once_it_has_caught_up(lab):
     check(caught_up["spec"]["rollout"].get("catchesUp") and caught_up["state"] == PASSED, str(caught_up))
 
 
+def test_a_node_that_returns_during_the_download_is_named_and_keeps_serving(lab):
+    old, node = same_everywhere(lab), lab.other_than_dc()
+    archive = _new(lab)
+    download_seconds = 30
+    rate = int(lab.must("ops-01", "stat", "-c", "%s", "/root/pushed.war")) // download_seconds
+    lab.harms(harm.STOP)
+    lab.must(node, "pcs", "node", "standby", node, "--wait", timeout=180)
+    try:
+        rollout = lab.rollout_in_background("--archive", archive, "--rate", str(rate), "--min-serving", "1")
+        lab.wait_until("the download to begin", lambda: "downloaded" in str(lab.report(rollout).get("waits")), 60)
+    finally:
+        lab.must(node, "pcs", "node", "unstandby", node)
+    report = lab.wait_for_end(rollout)
+    check((report["state"], report["code"]) == (REFUSED, "RESULT_CODE_CLUSTER_CHANGED"), str(report))
+    check(node in report["reason"], report["reason"])
+    check(node in lab.serving() and same_everywhere(lab) == old, f"the refused rollout has stopped or changed {node}")
+    again = lab.wait_for_end(lab.rollout_in_background("--archive", archive), 400)
+    check(again["state"] == PASSED and lab.versions() == {archive.split(":")[1]}, str(again))
+
+
 def test_full_a_coordinator_that_dies_at_any_step_goes_on(lab):
     archive = _new(lab)
     with Visitors(lab) as visitors:
