@@ -39,7 +39,7 @@ SHAPES = [
     Shape("five-nodes", "--nodes 5", ["dying.*"]),
     Shape("debian-13", "--debian trixie",
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
-    Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT], labs=1),
+    Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT, *ROLLOUTS], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
     # No other test can use the lab after the one test of each of the following rows, up to the years.
     Shape("uninstalled", "--shape uninstalled", ["first_day.*"], labs=1),
