@@ -35,7 +35,7 @@ def _is_taken_back(lab, war, reason):
 
 
 def test_full_one_that_ends_jetty_at_its_start_is_taken_back(lab):
-    _is_taken_back(lab, wars.ends_jetty(_version()), ["failed on node-"])
+    _is_taken_back(lab, wars.ends_jetty(_version()), ["failed on node-", "exited while"])
 
 
 def test_full_one_that_is_killed_as_for_memory_is_taken_back(lab):
