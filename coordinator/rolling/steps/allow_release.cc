@@ -29,7 +29,8 @@ StepResult CheckForReturnedNode(const IssuedAction& refused, StepContext* contex
     return StepResult::Failed(
         v1::RESULT_CODE_CLUSTER_CHANGED,
         absl::StrCat("Pacemaker started ", context->resource->name(), " on node ", node,
-                     " while the release was being prepared for the other nodes; run the command again"));
+                     " while the release was being prepared for the other nodes (", refused.result.message(), ")",
+                     context->op.spec.rollout().is_automatic() ? "" : "; run the command again"));
   }
   return StepResult::Done();
 }
