@@ -161,19 +161,38 @@ TEST(Verdict, TheNodeThatIsStillStartingStopsItsGroupAndNothingIsRolledBack) {
   }
 }
 
-TEST(Verdict, ARollbackThatMissesItsDeadlinePassesOnceItsNodeHasClients) {
-  const auto with_short_deadline = [](Operation operation, const ClusterView& view, const OperationInput& input,
+Decision DecideWithShortStartDeadline(Operation operation, const ClusterView& view, const OperationInput& input,
                                       absl::Time now) {
-    const bool is_starting = operation.Current() != nullptr && operation.Current()->step >= v1::NODE_STEP_RESTORE;
-    if (is_starting && !operation.is_stopped()) operation.spec.mutable_step_deadline()->set_seconds(1);
-    return Decide(operation, view, input, now);
+  const bool is_starting = operation.Current() != nullptr && operation.Current()->step >= v1::NODE_STEP_RESTORE;
+  if (is_starting && !operation.is_stopped()) operation.spec.mutable_step_deadline()->set_seconds(1);
+  return Decide(operation, view, input, now);
+}
+
+TEST(Verdict, ARollbackThatMissesItsDeadlineFailsIfTheLoadBalancerNeverConfirmsItsNode) {
+  const auto with_server_down = [](const Operation& operation, ClusterView view, const OperationInput& input,
+                                   absl::Time now) {
+    if (operation.is_stopped() && operation.Current() != nullptr) {
+      for (auto& [name, balancer] : view.load_balancers) {
+        for (v1::LbServerFact& server : *balancer.report.mutable_lb_servers()) {
+          if (server.node() == "node-01") server.set_server_state(v1::LbServerFact::SERVER_STATE_FAILING);
+        }
+      }
+    }
+    return DecideWithShortStartDeadline(operation, view, input, now);
   };
+  const RolloutRun run =
+      RunRolloutOn({.rollout = SimSetup::Rollout::kBack, .targets = {"node-01"}, .decide = with_server_down});
+  ASSERT_THAT(run.ends, SizeIs(1));
+  EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_FAILED);
+}
+
+TEST(Verdict, ARollbackThatMissesItsDeadlinePassesOnceItsNodeHasClients) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     const RolloutRun run = RunRolloutOn({.seed = seed,
                                          .rollout = SimSetup::Rollout::kBack,
                                          .targets = {"node-01"},
                                          .check_interval = absl::Seconds(5),
-                                         .decide = with_short_deadline,
+                                         .decide = DecideWithShortStartDeadline,
                                          .has_check_port = true});
     ASSERT_THAT(run.ends, SizeIs(1));
     EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED);

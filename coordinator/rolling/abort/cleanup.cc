@@ -23,6 +23,7 @@
 #include "coordinator/rolling/node/smoke_run.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/kept_out.h"
+#include "coordinator/rolling/rollout/late_rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 
@@ -187,13 +188,11 @@ StepResult AwaitInstanceAndClearFaultFailures(const NodeRun& run, const CleanupP
 
 // A rollback that has only missed a deadline may still pass, so it waits until the load balancers have the node again.
 StepResult AwaitRotationAfterLateRollback(const NodeRun& run, const CleanupPlan& plan, StepContext* context) {
-  const Operation& operation = context->op;
-  const bool may_pass = operation.policy.tolerates_timeouts &&
-                        operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE &&
-                        operation.visits.size() >= operation.nodes.size() && run.HasReached(v1::NODE_STEP_HTTP_READY) &&
-                        ExpectsInstanceBack(run, *context);
-  if (!may_pass || plan.stays_out || context->now >= plan.wait_until) return StepResult::Done();
-  return ReturnAllApplicationsToRotation(run, context).Until(plan.wait_until);
+  const bool is_due = MayRollbackPassLate(context->op) && run.HasReached(v1::NODE_STEP_HTTP_READY) &&
+                      !run.HasReached(v1::NODE_STEP_LB_READY);
+  if (!is_due || plan.stays_out || context->now >= plan.wait_until) return StepResult::Done();
+  RETURN_UNLESS_DONE(ReturnAllApplicationsToRotation(run, context).Until(plan.wait_until));
+  return context->RecordMilestone(run.node, v1::NODE_STEP_LB_READY);
 }
 
 }  // namespace

@@ -20,6 +20,7 @@
 #include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/report/application_reports.h"
 #include "coordinator/rolling/report/remarks.h"
+#include "coordinator/rolling/rollout/late_rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
 #include "coordinator/rolling/traffic/cut_connections.h"
@@ -150,24 +151,8 @@ v1::NodeReport BuildNodeReport(const Operation& operation, const NodeRun& run, c
   return report;
 }
 
-namespace {
-
-// Returns true if a rollback has missed a deadline, but every node serves its previous release in the end.
-bool HasLateRollbackSucceeded(const Operation& operation) {
-  if (!operation.policy.tolerates_timeouts || operation.stop->cause() != v1::StopRequested::CAUSE_DEADLINE)
-    return false;
-  return std::all_of(operation.nodes.begin(), operation.nodes.end(), [&operation](const std::string& node) {
-    return IsInPlace(operation, node) &&
-           std::any_of(operation.visits.begin(), operation.visits.end(), [&node](const NodeRun& run) {
-             return run.node == node && run.HasReached(v1::NODE_STEP_HTTP_READY);
-           });
-  });
-}
-
-}  // namespace
-
 v1::OperationState Outcome(const Operation& operation) {
-  if (!operation.stop.has_value() || HasLateRollbackSucceeded(operation)) return v1::OPERATION_STATE_PASSED;
+  if (!operation.stop.has_value() || HasRollbackPassedLate(operation)) return v1::OPERATION_STATE_PASSED;
   const v1::StopRequested::Cause cause = operation.stop->cause();
   // If Prometheus does not answer before any node was touched, the operation is refused instead of aborted.
   if (cause == v1::StopRequested::CAUSE_ALERTS_UNKNOWN && !operation.Touched()) return v1::OPERATION_STATE_REFUSED;
