@@ -128,14 +128,18 @@ absl::Status RemoveFiles(const MarkerOptions& options, const v1::MarkerRecord& r
     by_unit[path.unit()].paths.push_back(path.path());
     on_host.paths.push_back(path.host_path().empty() ? path.path() : path.host_path());
   }
-  // First: the unit may only read what it sees of it.
-  absl::Status first_problem = RemoveFrom(on_host);
+  std::vector<PathJob> in_units;
   for (auto& [unit, wanted] : by_unit) {
     const UnitState state = WithJavaProcess(ReadUnitOn(options.open_bus, unit));
-    PathJob job = JobFor(PathJob::Kind::kRemoveMarker, state, {record.marker()});
+    if (state.main_pid == 0) continue;
+    PathJob& job = in_units.emplace_back(JobFor(PathJob::Kind::kRemoveMarker, state, {record.marker()}));
     job.paths = std::move(wanted.paths);
-    if (state.main_pid != 0) first_problem.Update(RemoveFrom(job));
+    job.reader_pids = {state.main_pid};
+    on_host.reader_pids.push_back(state.main_pid);
   }
+  // First: the unit may only read what it sees of it.
+  absl::Status first_problem = RemoveFrom(on_host);
+  for (const PathJob& job : in_units) first_problem.Update(RemoveFrom(job));
   return first_problem;
 }
 

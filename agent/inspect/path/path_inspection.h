@@ -52,6 +52,8 @@ struct PathJob {
   std::vector<std::string> markers;  // one for placing and removing
   std::string content;               // for placing
   std::vector<std::string> paths;
+  // A removal waits for a moment while one of these processes is listing the directory.
+  std::vector<uint32_t> reader_pids;
 };
 
 inline constexpr char kPathWorkerName[] = "look-at-paths";

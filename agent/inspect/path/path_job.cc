@@ -38,6 +38,7 @@ bool ParseKind(absl::string_view name, PathJob::Kind* kind) {
 bool ParseArgument(absl::string_view argument, PathJob* job) {
   if (absl::ConsumePrefix(&argument, "--kind=")) return ParseKind(argument, &job->kind);
   if (absl::ConsumePrefix(&argument, "--pid=")) return absl::SimpleAtoi(argument, &job->main_pid);
+  if (absl::ConsumePrefix(&argument, "--reader=")) return absl::SimpleAtoi(argument, &job->reader_pids.emplace_back());
   if (absl::ConsumePrefix(&argument, "--user=")) {
     job->user = std::string(argument);
   } else if (absl::ConsumePrefix(&argument, "--group=")) {
@@ -78,6 +79,7 @@ std::vector<std::string> ToArguments(const PathJob& job) {
   arguments.push_back(absl::StrCat("--content=", job.content));
   for (const std::string& marker : job.markers) arguments.push_back(absl::StrCat("--marker=", marker));
   for (const std::string& path : job.paths) arguments.push_back(absl::StrCat("--path=", path));
+  for (const uint32_t pid : job.reader_pids) arguments.push_back(absl::StrCat("--reader=", pid));
   return arguments;
 }
 

@@ -20,6 +20,7 @@
 #include "absl/time/time.h"
 #include "agent/guarded/credentials.h"
 #include "agent/guarded/guarded_path.h"
+#include "agent/inspect/path/directory_readers.h"
 #include "agent/inspect/path/mountinfo.h"
 #include "agent/inspect/path/path_inspection.h"
 #include "common/file.h"
@@ -29,6 +30,10 @@
 
 namespace jettyfleet {
 namespace {
+
+constexpr absl::Duration kPathDeadline = absl::Seconds(2);
+// A removal may wait twice within the deadline: as root, and again as the unit's user.
+constexpr absl::Duration kReaderWait = absl::Milliseconds(800);
 
 bool IsRefusal(int error) { return error == EACCES || error == EPERM; }
 
@@ -159,8 +164,13 @@ class PathProbe {
     });
   }
 
-  v1::MarkerSighting Remove(const std::string& marker) {
-    v1::MarkerSighting sighting = InDirectory(marker, "the marker file cannot be removed", [&marker](int directory) {
+  // Java's Files.walk fails if a file disappears from the directory that it is listing. Jetty lists its modules in
+  // that way when it starts, and exits on such a failure.
+  v1::MarkerSighting Remove(const std::string& marker, const std::vector<uint32_t>& reader_pids) {
+    v1::MarkerSighting sighting = InDirectory(marker, "the marker file cannot be removed", [&](int directory) {
+      if (faccessat(directory, marker.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
+        WaitForDirectoryReaders(directory, reader_pids, kReaderWait);
+      }
       if (unlinkat(directory, marker.c_str(), 0) == 0) return true;
       // What may only be read is told of before what is not there.
       const int error = errno;
@@ -230,7 +240,6 @@ class PathProbe {
   bool tried_user_ = false;
 };
 
-constexpr absl::Duration kPathDeadline = absl::Seconds(2);
 constexpr std::size_t kStatusLimitBytes = 1 << 20;
 
 // Who the unit's user is: found out before the namespace is entered where the process tells, else when it is needed.
@@ -251,7 +260,7 @@ std::string AnswerFor(const PathJob& job, const std::string& path, const std::ve
   v1::ActionResult result;
   for (const std::string& marker : job.markers) {
     *result.add_sightings() = job.kind == PathJob::Kind::kPlaceMarker    ? probe.Place(marker, job.content)
-                              : job.kind == PathJob::Kind::kRemoveMarker ? probe.Remove(marker)
+                              : job.kind == PathJob::Kind::kRemoveMarker ? probe.Remove(marker, job.reader_pids)
                                                                          : probe.Look(marker);
   }
   return result.SerializeAsString();

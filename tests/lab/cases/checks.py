@@ -3,7 +3,9 @@
 What a lab of containers cannot show stands in ../README.md: paths.node-local (no file server), paths.own-disk (no
 udev), and cluster.time-service (the containers may not ask the kernel about its clock).
 """
+import concurrent.futures
 import contextlib
+import time
 
 from beginning import on_nodes_alike
 from half_made import YAML
@@ -129,6 +131,44 @@ def test_a_healthy_cluster_has_no_fatal_finding(lab):
         done = lab.jettyfleet("check", "-o", form)
         check(done.code in (0, 1) and done.out.strip(), str(done))
     check(lab.jettyfleet("check", "--explain", "ports.bound").out.startswith("ports.bound"), "--explain explains nothing")
+
+
+# This page lists Jetty's modules as Jetty does at its start, but slowly, and prints how many markers it has met.
+LISTING_PAGE = """<%@ page import="java.nio.file.*" %><%
+int markers = 0;
+try (DirectoryStream<Path> stream = Files.newDirectoryStream(Paths.get("/usr/share/jetty9/modules"))) {
+  for (Path file : stream) {
+    if (!file.toString().contains("jettyfleet-marker-")) continue;
+    Thread.sleep(300);
+    Files.size(file);
+    markers++;
+  }
+} %>markers=<%= markers %>"""
+
+
+def test_full_no_marker_disappears_while_jetty_lists_its_directory(lab):
+    page = "/var/lib/jetty9/webapps/root/listing.jsp"
+
+    def list_modules():
+        return lab.must(NODE, "curl", "-s", "http://localhost:8080/listing.jsp")
+
+    def run_checks():
+        for _ in range(5):
+            _findings(lab)
+            _wait_for_markers_to_go(lab)
+
+    lab.write(NODE, page, LISTING_PAGE)
+    try:
+        answers = {list_modules()}
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            checks = pool.submit(run_checks)
+            while not checks.done():
+                answers.add(list_modules())
+                time.sleep(0.1)
+            checks.result()
+    finally:
+        lab.must(NODE, "rm", page)
+    check(answers == {"markers=0", "markers=1"}, f"a listing has failed, or none has met a marker: {answers}")
 
 
 def test_full_checks_of_the_cluster(lab):

@@ -1,5 +1,6 @@
 #include "agent/inspect/marker/markers.h"
 
+#include <dirent.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sched.h>
@@ -138,6 +139,17 @@ TEST_F(MarkersTest, AreLeftOnRecordAndRemoved) {
   EXPECT_FALSE(Recorded());
   EXPECT_THAT(systemd_->Calls(), Contains("StopUnit /org/freedesktop/systemd1"));
   EXPECT_TRUE(std::filesystem::is_empty(directory_ / "data"));
+}
+
+TEST_F(MarkersTest, AreRemovedFromADirectoryThatTheUnitNeverCloses) {
+  const std::string data = Directory("data");
+  const OtherProcess process([&data] { return opendir(data.c_str()) != nullptr; });
+  ASSERT_TRUE(process.ready());
+  RunAs(process);
+  ASSERT_TRUE(Place({data}).ok());
+  ASSERT_TRUE(Marked("data"));
+  EXPECT_TRUE(RemoveMarkers(options_, kMarker).ok());
+  EXPECT_FALSE(Marked("data"));
 }
 
 TEST_F(MarkersTest, AreSeenByTheirName) {

@@ -23,6 +23,7 @@ TEST(PathJob, ComesBackFromItsArguments) {
     job.group = "--path=odd";
     job.content = "# two\n# lines\n";
     job.markers = {"a", ""};
+    job.reader_pids = {7, 8};
     job.paths = {"/var/lib/x y", "--path=/z", "/\xff"};
     const absl::StatusOr<PathJob> read = FromArguments(ToArguments(job));
     ASSERT_TRUE(read.ok()) << read.status();
@@ -31,6 +32,7 @@ TEST(PathJob, ComesBackFromItsArguments) {
     EXPECT_EQ(read->user, "jetty");
     EXPECT_EQ(read->group, "--path=odd");
     EXPECT_EQ(read->content, "# two\n# lines\n");
+    EXPECT_THAT(read->reader_pids, ElementsAre(7, 8));
     EXPECT_THAT(read->markers, ElementsAre("a", ""));
     EXPECT_THAT(read->paths, ElementsAre("/var/lib/x y", "--path=/z", "/\xff"));
   }
