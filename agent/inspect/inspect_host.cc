@@ -32,6 +32,7 @@
 #include "agent/inspect/unit/java_process.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "agent/pacemaker/tool_facts.h"
+#include "common/file.h"
 #include "common/proto_time.h"
 #include "common/run_command.h"
 
@@ -90,6 +91,22 @@ std::vector<WantedPath> WantedPaths(const v1::InspectedResource& asked, const Je
   return wanted;
 }
 
+// Returns the resolved paths of the deployed directories that have no WEB-INF. A marker would have to go into their top
+// directory, where any change makes Jetty deploy them again.
+std::set<std::filesystem::path> DeployedStaticDirectories(const JettyFacts& jetty) {
+  std::error_code ignored;
+  std::set<std::filesystem::path> directories;
+  for (const std::string& deployments : jetty.archive_roots) {
+    for (const std::filesystem::path& entry : PathsIn(deployments, &ignored)) {
+      const bool has_web_inf =
+          std::filesystem::is_directory(std::filesystem::symlink_status(entry / "WEB-INF", ignored));
+      if (has_web_inf || !std::filesystem::is_directory(entry, ignored)) continue;
+      directories.insert(std::filesystem::canonical(entry, ignored));
+    }
+  }
+  return directories;
+}
+
 std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
   std::error_code ignored;
   std::vector<WantedPath> folders;
@@ -100,6 +117,10 @@ std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
   for (const std::string& path : resource.configuration) {
     if (std::filesystem::is_directory(path, ignored)) folders.push_back({path});
   }
+  const std::set<std::filesystem::path> unmarked = DeployedStaticDirectories(resource.jetty);
+  std::erase_if(folders, [&](const WantedPath& folder) {
+    return unmarked.contains(std::filesystem::canonical(folder.path, ignored));
+  });
   return folders;
 }
 

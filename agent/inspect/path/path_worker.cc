@@ -139,14 +139,15 @@ class PathProbe {
     v1::MarkerSighting sighting;
     sighting.set_path(path_);
     sighting.set_marker(marker);
-    const absl::StatusOr<GuardedDirectory> guarded = OpenGuardedDirectory(path_);
+    const std::string directory = MarkerDirectory();
+    const absl::StatusOr<GuardedDirectory> guarded = OpenGuardedDirectory(directory);
     int error = guarded.ok() ? MakeMarker(guarded->fd.get(), marker, content) : EACCES;
     if (error != 0 && error != EEXIST) {
       if (!BecomeUser()) {
         sighting.set_error(absl::StrCat("cannot create the marker: ", user_.message()));
         return sighting;
       }
-      error = MakeMarker(UniqueFd(OpenPath(path_)).get(), marker, content);
+      error = MakeMarker(UniqueFd(OpenPath(directory)).get(), marker, content);
     }
     if (error == EEXIST) return Look(marker);
     if (error == 0) {
@@ -158,7 +159,7 @@ class PathProbe {
   }
 
   v1::MarkerSighting Look(const std::string& marker) {
-    return InDirectory(marker, "cannot look for the marker file", [&marker](int directory) {
+    return InDirectory(MarkerDirectory(), marker, "cannot look for the marker file", [&marker](int directory) {
       return UniqueFd(openat(directory, marker.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY))
           .ok();
     });
@@ -167,7 +168,7 @@ class PathProbe {
   // Java's Files.walk fails if a file disappears from the directory that it is listing. Jetty lists its modules in
   // that way when it starts, and exits on such a failure.
   v1::MarkerSighting Remove(const std::string& marker, const std::vector<uint32_t>& reader_pids) {
-    v1::MarkerSighting sighting = InDirectory(marker, "the marker file cannot be removed", [&](int directory) {
+    const auto remove = [&](int directory) {
       if (faccessat(directory, marker.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) == 0) {
         WaitForDirectoryReaders(directory, reader_pids, kReaderWait);
       }
@@ -177,7 +178,11 @@ class PathProbe {
       if (error == EROFS && faccessat(directory, marker.c_str(), F_OK, AT_SYMLINK_NOFOLLOW) < 0) return false;
       errno = error;
       return false;
-    });
+    };
+    constexpr char kProblem[] = "the marker file cannot be removed";
+    // An earlier version may have left the marker in the top directory of a web application.
+    v1::MarkerSighting sighting = InDirectory(path_, marker, kProblem, remove);
+    if (sighting.seen() == v1::ANSWER_NO) sighting = InDirectory(MarkerDirectory(), marker, kProblem, remove);
     if (sighting.error().empty()) sighting.set_seen(v1::ANSWER_NO);
     return sighting;
   }
@@ -189,14 +194,22 @@ class PathProbe {
     return IsRefusal(error) && !tried_user_ && BecomeUser() ? work() : error;
   }
 
+  // Jetty deploys an exploded web application again whenever its top directory changes, so its marker is in WEB-INF.
+  std::string MarkerDirectory() {
+    const std::string web_inf = absl::StrCat(path_, "/WEB-INF");
+    struct stat about = {};
+    const int error = AsWhoMay([&] { return lstat(web_inf.c_str(), &about) == 0 ? 0 : errno; });
+    return error == 0 && S_ISDIR(about.st_mode) ? web_inf : path_;
+  }
+
   // Whether `find` finds the marker in the directory; false: it has set errno.
-  v1::MarkerSighting InDirectory(const std::string& marker, const char* problem,
+  v1::MarkerSighting InDirectory(const std::string& path, const std::string& marker, const char* problem,
                                  const std::function<bool(int directory)>& find) {
     v1::MarkerSighting sighting;
     sighting.set_path(path_);
     sighting.set_marker(marker);
     const int error = AsWhoMay([&] {
-      const UniqueFd directory(OpenPath(path_));
+      const UniqueFd directory(OpenPath(path));
       return directory.get() >= 0 && find(directory.get()) ? 0 : errno;
     });
     if (error == 0 || error == ENOENT) {

@@ -5,6 +5,8 @@ udev), and cluster.time-service (the containers may not ask the kernel about its
 """
 import concurrent.futures
 import contextlib
+import os
+import re
 import time
 
 from beginning import on_nodes_alike
@@ -146,29 +148,51 @@ try (DirectoryStream<Path> stream = Files.newDirectoryStream(Paths.get("/usr/sha
 } %>markers=<%= markers %>"""
 
 
-def test_full_no_marker_disappears_while_jetty_lists_its_directory(lab):
-    page = "/var/lib/jetty9/webapps/root/listing.jsp"
+def _page(lab, application):
+    return lab.must(NODE, "curl", "-s", f"http://localhost:8080/{application}/")
 
-    def list_modules():
-        return lab.must(NODE, "curl", "-s", "http://localhost:8080/listing.jsp")
 
-    def run_checks():
-        for _ in range(5):
-            _findings(lab)
-            _wait_for_markers_to_go(lab)
-
-    lab.write(NODE, page, LISTING_PAGE)
+@contextlib.contextmanager
+def _exploded_application(lab, name, files):
+    """Deploys a directory on one node, through a link in webapps."""
+    for path, text in files.items():
+        lab.must(NODE, "mkdir", "-p", os.path.dirname(f"/opt/{name}/{path}"))
+        lab.write(NODE, f"/opt/{name}/{path}", text)
+    lab.must(NODE, "ln", "-s", f"/opt/{name}", f"/var/lib/jetty9/webapps/{name}")
     try:
-        answers = {list_modules()}
-        with concurrent.futures.ThreadPoolExecutor(1) as pool:
-            checks = pool.submit(run_checks)
-            while not checks.done():
-                answers.add(list_modules())
-                time.sleep(0.1)
-            checks.result()
+        lab.wait_until(f"Jetty to deploy {name}", lambda: "Error" not in _page(lab, name), 60)
+        yield
     finally:
-        lab.must(NODE, "rm", page)
+        lab.must(NODE, "rm", "-r", f"/var/lib/jetty9/webapps/{name}", f"/opt/{name}")
+
+
+def _check_repeatedly(lab, times):
+    for _ in range(times):
+        _findings(lab)
+        _wait_for_markers_to_go(lab)
+
+
+def test_full_no_marker_disappears_while_jetty_lists_its_directory(lab):
+    answers = set()
+    with (_exploded_application(lab, "listing", {"index.jsp": LISTING_PAGE}),
+          concurrent.futures.ThreadPoolExecutor(1) as pool):
+        checks = pool.submit(_check_repeatedly, lab, 5)
+        while not checks.done():
+            answers.add(_page(lab, "listing"))
+            time.sleep(0.1)
+        checks.result()
     check(answers == {"markers=0", "markers=1"}, f"a listing has failed, or none has met a marker: {answers}")
+
+
+def test_full_a_check_does_not_deploy_exploded_applications_again(lab):
+    since = f"--since=@{int(time.time())}"
+    with (_exploded_application(lab, "shop", {"index.html": "shop", "WEB-INF/web.xml": "<web-app/>"}),
+          _exploded_application(lab, "pictures", {"index.html": "pictures"})):
+        _check_repeatedly(lab, 2)
+        time.sleep(4)  # Jetty scans every second, and acts once a change has settled.
+        journal = lab.must(NODE, "journalctl", "-u", "jetty9", since)
+    started = re.findall(r"Started .*\{/opt/(\w+)\}", journal)
+    check(started == ["shop", "pictures"], f"Jetty has deployed {started}")
 
 
 def test_full_checks_of_the_cluster(lab):

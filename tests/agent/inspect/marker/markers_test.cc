@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -150,6 +151,26 @@ TEST_F(MarkersTest, AreRemovedFromADirectoryThatTheUnitNeverCloses) {
   ASSERT_TRUE(Marked("data"));
   EXPECT_TRUE(RemoveMarkers(options_, kMarker).ok());
   EXPECT_FALSE(Marked("data"));
+}
+
+TEST_F(MarkersTest, LeaveTheTopDirectoryOfAWebApplicationUnchanged) {
+  Directory("shop/WEB-INF");
+  const std::string shop = directory_ / "shop";
+  std::filesystem::last_write_time(shop, std::filesystem::last_write_time(shop) - std::chrono::hours(1));
+  const auto before = std::filesystem::last_write_time(shop);
+  ASSERT_TRUE(Place({shop}).ok());
+  EXPECT_THAT(Look({shop}, {kMarker}), ElementsAre("shop node1-1 ANSWER_YES"));
+  ASSERT_TRUE(RemoveMarkers(options_, kMarker).ok());
+  EXPECT_TRUE(std::filesystem::is_empty(shop + "/WEB-INF"));
+  EXPECT_TRUE(std::filesystem::last_write_time(shop) == before);
+}
+
+TEST_F(MarkersTest, AreAlsoRemovedFromTheTopDirectoryOfAWebApplication) {
+  ASSERT_TRUE(Place({Directory("shop")}).ok());
+  Directory("shop/WEB-INF");
+  ASSERT_TRUE(Marked("shop"));
+  ASSERT_TRUE(RemoveMarkers(options_, kMarker).ok());
+  EXPECT_FALSE(Marked("shop"));
 }
 
 TEST_F(MarkersTest, AreSeenByTheirName) {
