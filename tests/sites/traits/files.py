@@ -1,6 +1,6 @@
 """Where Jetty's base, its work folder and its archives lie, and whose they are. Bases first: the others name it."""
 from operations import RELEASES
-from site_model import SETTINGS, Cause, Meanwhile, Site
+from site_model import SETTINGS, Cause, Meanwhile, Question, Site
 from traits import trait
 
 # Every host of a lab sees this one folder.
@@ -42,6 +42,17 @@ def archive_is_a_link(site: Site) -> None:
         "mkdir app; mv webapps/counter.war app/",
         f"ln -s {site.jetty.base}/app/counter.war webapps/counter.war",
     ]
+
+
+@trait(one_of="archive", only_for=["drill-evict", "drill-standby", "restart"])
+def exploded_application(site: Site) -> None:
+    """The application is a directory in webapps, which Jetty watches for changes (Jetty's manual, "Hot Deployment")."""
+    site.jetty.archive = "webapps/counter"
+    site.jetty.before_chown += [
+        "python3 -m zipfile -e webapps/counter.war webapps/counter; rm webapps/counter.war",
+        "mkdir -p webapps/counter/WEB-INF",
+    ]
+    site.questions.append(Question(["check"], "contains a marker file", is_true=False))
 
 
 @trait(one_of="archive", only_for=RELEASES)
