@@ -73,7 +73,9 @@ def running(lab, resource, page, uninstall):
     _describe(lab, resource, page)
     frontend = f"\nfrontend real\n    bind :80\n    default_backend {RESOURCE}\n"
     backend = succeeds(lab, "route", "render", "haproxy", "-f", DESCRIPTION)
-    _restart_haproxy(lab, before.split("\nfrontend ")[0] + frontend + backend)
+    # The rendered backend reuses connections by default, and would inherit the lab's opposite setting.
+    defaults = before.split("\nfrontend ")[0].replace("    option http-server-close\n", "")
+    _restart_haproxy(lab, defaults + frontend + backend)
     succeeds(lab, "apply", "-f", DESCRIPTION, "--why", "lab test")
     yield
     succeeds(lab, "verify")
