@@ -170,6 +170,8 @@ TEST(Outcome, OfARollbackIsWhatServesInTheEnd) {
   records.push_back(Stopped(v1::StopRequested::CAUSE_DEADLINE));
   EXPECT_EQ(Outcome(OperationFrom(records, Noon())), v1::OPERATION_STATE_FAILED);
   records.push_back(Reached("node-01", v1::NODE_STEP_HTTP_READY));
+  EXPECT_EQ(Outcome(OperationFrom(records, Noon())), v1::OPERATION_STATE_FAILED) << "the node has no clients yet";
+  records.push_back(Reached("node-01", v1::NODE_STEP_LB_READY));
   EXPECT_EQ(Outcome(OperationFrom(records, Noon())), v1::OPERATION_STATE_PASSED);
   records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->clear_rolls_back();
   EXPECT_EQ(Outcome(OperationFrom(records, Noon())), v1::OPERATION_STATE_FAILED) << "a rollout has its limits";
