@@ -93,7 +93,7 @@ If one of these is missing, the checks that need it report unknown.
 
 ## What it does on the nodes
 
-- **Marker files.** In each directory that the application writes to, or that holds its archives or configuration,
+- **Marker files.** In each directory that the application writes to, or whose files the check compares between nodes,
   every node creates a file `jettyfleet-marker-…` with two comment lines. If another node sees the file, the directory
   is shared. The files are removed right after the check, when the caller disconnects, or when the agent starts. If the
   application is listing the directory just then, the removal waits up to 0.8 s for it. The files never remain for more
