@@ -258,7 +258,9 @@ std::string ServerLines(const Backend& backend) {
 
 std::string ConnectionLines(const v1::LoadBalancerDescription& balancer) {
   if (balancer.connections() == v1::LoadBalancerDescription::CONNECTIONS_PER_REQUEST) {
-    return absl::StrCat("    ", kConnectionPerRequest, "\n");
+    // If a request says "Connection: close", Jetty ends a response of unknown length by closing the connection, and
+    // nobody could tell that response from one that a crash has cut short.
+    return absl::StrCat("    ", kConnectionPerRequest, "\n    option http-pretend-keepalive\n");
   }
   return "    # A request that reuses a connection to that node in those 3 s gets 504 after `timeout server`. To "
          "prevent\n"

@@ -7,7 +7,7 @@ import real_site
 from follow import SERVER_STATES, Follower, States
 from harness import check
 from labkit import layout, wars
-from rendered import rendered_haproxy
+from rendered import description_with_connections_per_request, rendered_haproxy
 from suite import harm
 from labkit.disk import Disk
 
@@ -249,10 +249,7 @@ def test_a_node_that_loses_power_costs_no_get(lab):
 
 
 def test_full_rendered_connections_per_request_cost_no_get(lab):
-    description = "/root/per-request.yaml"
-    lab.write("ops-01", description, lab.must("ops-01", "cat", "/root/cluster.yaml").replace(
-        "    backend:", "    connections: per-request\n    backend:"))
-    with rendered_haproxy(lab, description):
+    with rendered_haproxy(lab, description_with_connections_per_request(lab)):
         bad = _cut_power_under_gets(lab)
     check(not bad, f"{bad[:5]}")
 

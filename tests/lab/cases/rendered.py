@@ -17,6 +17,8 @@ ExecReload=/usr/sbin/haproxy -Ws -f $CONFIG -c -q $EXTRAOPTS
 ExecReload=/bin/kill -USR2 $MAINPID
 """
 SIZES = (50_000, 200_000, 1_000_000, 20_000_000)
+BREAKS_OFF = '<% out.print("first half"); out.flush(); Thread.sleep(200); if (true) throw new Error("lab test"); %>'
+CURL_PARTIAL_FILE = 18
 
 
 def _restart(lab: Lab, balancer: str) -> None:
@@ -47,6 +49,13 @@ def rendered_haproxy(lab: Lab, description: str = "/root/cluster.yaml") -> Itera
         lab.must(balancer, "sh", "-c", f"rm -rf {DIRECTORY} {DROP_INS}; mv /root/drop-ins.kept {DROP_INS}; "
                  f"mv /root/main.kept {MAIN}; mv /root/script.kept {SAVE_STATES}")
         _restart(lab, balancer)
+
+
+def description_with_connections_per_request(lab: Lab) -> str:
+    path = "/root/per-request.yaml"
+    lab.write("ops-01", path, lab.must("ops-01", "cat", "/root/cluster.yaml").replace(
+        "    backend:", "    connections: per-request\n    backend:"))
+    return path
 
 
 def _start_uploads(lab: Lab, balancer: str, node: str, query: str) -> dict:
@@ -82,6 +91,20 @@ def test_uploads_reach_a_slow_reader_and_a_paused_jvm(lab):
         check("breaks uploads: jetty" in doctor, doctor)
         finding = _finding(lab, "routing.uploads")
         check(f"{node} has tcp-ut 2500ms" in finding, finding)
+
+
+def test_full_a_client_notices_a_truncated_response_with_connections_per_request(lab):
+    node, application = lab.nodes[0], "/var/lib/jetty9/webapps/download"
+    lab.must(node, "mkdir", application)
+    try:
+        lab.write(node, f"{application}/index.jsp", BREAKS_OFF)
+        lab.wait_until("Jetty to deploy the page",
+                       lambda: lab.run(node, "curl", "-s", "localhost:8080/download/").out == "first half", 60)
+        with rendered_haproxy(lab, description_with_connections_per_request(lab)) as balancer:
+            fetched = lab.run("ops-01", "curl", "-sS", "-b", f"JFSRV={node}", f"http://{balancer}/download/")
+        check((fetched.out, fetched.code) == ("first half", CURL_PARTIAL_FILE), str(fetched))
+    finally:
+        lab.must(node, "rm", "-r", application)
 
 
 def test_a_reload_checks_the_files_that_haproxy_reads(lab):
