@@ -96,7 +96,7 @@ std::vector<WantedPath> WantedPaths(const v1::InspectedResource& asked, const Je
 std::set<std::filesystem::path> DeployedStaticDirectories(const JettyFacts& jetty) {
   std::error_code ignored;
   std::set<std::filesystem::path> directories;
-  for (const std::string& deployments : jetty.archive_roots) {
+  for (const std::string& deployments : jetty.deployment_directories) {
     for (const std::filesystem::path& entry : PathsIn(deployments, &ignored)) {
       const bool has_web_inf =
           std::filesystem::is_directory(std::filesystem::symlink_status(entry / "WEB-INF", ignored));
@@ -105,6 +105,20 @@ std::set<std::filesystem::path> DeployedStaticDirectories(const JettyFacts& jett
     }
   }
   return directories;
+}
+
+MarkedUnit UnitToMark(const UnitState& unit, const std::set<std::filesystem::path>& static_directories,
+                      v1::ResourceInspection* inspection) {
+  MarkedUnit marked{&unit, inspection};
+  for (const v1::PathFact& fact : inspection->paths()) {
+    // Resolving a path whose file server has not answered would block.
+    if (!fact.error().empty()) continue;
+    std::error_code ignored;
+    if (static_directories.contains(std::filesystem::canonical(fact.path(), ignored))) {
+      marked.exempt_paths.insert(fact.path());
+    }
+  }
+  return marked;
 }
 
 std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
@@ -117,10 +131,12 @@ std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
   for (const std::string& path : resource.configuration) {
     if (std::filesystem::is_directory(path, ignored)) folders.push_back({path});
   }
-  const std::set<std::filesystem::path> unmarked = DeployedStaticDirectories(resource.jetty);
-  std::erase_if(folders, [&](const WantedPath& folder) {
-    return unmarked.contains(std::filesystem::canonical(folder.path, ignored));
-  });
+  // The unit's mount namespace may show a directory read-only that a deployment writes to.
+  for (const v1::PathFact& fact : resource.inspection.paths()) {
+    if (fact.source() == v1::PathFact::SOURCE_DESCRIPTION && fact.writable() == v1::ANSWER_NO) {
+      folders.push_back({fact.path()});
+    }
+  }
   return folders;
 }
 
@@ -296,8 +312,9 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
   if (!asked.marker().empty()) {
     std::vector<MarkedUnit> units;
     for (Resource& resource : resources) {
-      units.push_back({&resource.unit, &resource.inspection});
-      units.push_back({&resource.on_host, &resource.releases});
+      const std::set<std::filesystem::path> static_directories = DeployedStaticDirectories(resource.jetty);
+      units.push_back(UnitToMark(resource.unit, static_directories, &resource.inspection));
+      units.push_back(UnitToMark(resource.on_host, static_directories, &resource.releases));
     }
     const absl::Status placed = PlaceMarkers(options, asked.marker(), FromProto(asked.marker_life()), units);
     if (!placed.ok()) problems.push_back(std::string(placed.message()));

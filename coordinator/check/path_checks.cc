@@ -2,6 +2,7 @@
 #include <map>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -113,6 +114,36 @@ absl::StatusOr<Sightings> SightingsAt(const CheckInput& input, const std::string
   return sightings;
 }
 
+constexpr char kWhyExempt[] = "not tested, because a marker file would make Jetty deploy the directory again";
+
+// An agent that fails to create a marker says why. Without such an error, it has left the marker out on purpose.
+bool IsExemptFromMarkers(const v1::PathFact& path) {
+  return !path.marked() && path.writable() == v1::ANSWER_YES && path.error().empty() && path.writable_error().empty();
+}
+
+// Returns the node's paths that are exempt from markers, each with the type of its file system.
+std::map<std::string, std::string> ExemptPaths(const CheckInput& input, const std::string& node,
+                                               const v1::ResourceDescription& resource) {
+  const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
+  const auto is_marked = [](const v1::PathFact& path) { return path.marked(); };
+  // If a node could not begin to create markers, none of its paths has an error either.
+  if (inspected == nullptr || absl::c_none_of(inspected->paths(), is_marked)) return {};
+  std::map<std::string, std::string> exempt;
+  for (const v1::PathFact& path : inspected->paths()) {
+    if (IsExemptFromMarkers(path)) exempt[path.path()] = path.fs_type();
+  }
+  return exempt;
+}
+
+// Returns the end of a passed check's summary, which names the paths that the check does not cover.
+std::string ExemptPathsNote(const CheckInput& input, const v1::ResourceDescription& resource) {
+  std::set<std::string> paths;
+  for (const std::string& node : NodesOf(input)) {
+    for (const auto& [path, fs_type] : ExemptPaths(input, node, resource)) paths.insert(path);
+  }
+  return paths.empty() ? "" : absl::StrCat(" (", absl::StrJoin(paths, ", "), ": ", kWhyExempt, ")");
+}
+
 // Whether the working directory is writable is known only while the application runs.
 bool HasNothingToProve(const CheckInput& input, const std::string& node, const v1::ResourceDescription& resource) {
   const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
@@ -144,15 +175,17 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
         // Where it left no marker of its own, others could not have seen one.
         const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
         if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
+        const std::map<std::string, std::string> exempt = ExemptPaths(input, node, resource);
         for (const v1::PathFact& path : inspected->paths()) {
-          if (path.marked() || path.exists() == v1::ANSWER_NO) continue;
+          if (path.marked() || path.exists() == v1::ANSWER_NO || exempt.contains(path.path())) continue;
           unknown.push_back(absl::StrCat(path.path(),
                                          ": could not create the marker file that detects shared directories",
                                          path.writable_error().empty() ? "" : ": ", path.writable_error()));
         }
         return Worst(bad, unknown, Good("contains no other node's marker"));
       },
-      "each node has its own directories: no node can see a marker file created by another node",
+      absl::StrCat("each node has its own directories: no node can see a marker file created by another node",
+                   ExemptPathsNote(input, resource)),
       "another node uses the same directory");
 }
 
@@ -166,7 +199,14 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
         if (!sightings.ok()) return NotSeen(std::string(sightings.status().message()));
         std::vector<std::string> bad;
         std::vector<std::string> unknown;
+        const std::map<std::string, std::string> exempt = ExemptPaths(input, node, resource);
         for (const std::string& path : resource.paths().shared()) {
+          if (exempt.contains(path)) {
+            const std::string& fs_type = exempt.at(path);
+            if (!IsShared(fs_type))
+              bad.push_back(absl::StrCat(path, ": is on ", fs_type, ", not on a network file system"));
+            continue;
+          }
           const auto owners = sightings->owners.find(path);
           const std::size_t seen = owners == sightings->owners.end() ? 0 : owners->second.size();
           if (seen + 1 >= nodes.size()) continue;
@@ -181,7 +221,7 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
         }
         return Worst(bad, unknown, Good("contains every other node's marker"));
       },
-      "every shared path is the same directory on all nodes",
+      absl::StrCat("every shared path is the same directory on all nodes", ExemptPathsNote(input, resource)),
       "a path under paths.shared is not shared with all other nodes");
 }
 
@@ -260,14 +300,15 @@ Verdict Lasting(const CheckInput& input, const v1::ResourceDescription& resource
       "all data survives a reboot", "data will be lost at the next reboot");
 }
 
+constexpr char kDeployedToAll[] = "a release deployed to one node would be deployed to all nodes at once";
+
 // Why `path` may not be another node's as well; empty: it may.
 std::string WhyOwn(const v1::ResourceInspection& inspected, const std::string& path,
                    const std::vector<std::string>& targets) {
   const auto goes_there = [&path](const std::string& target) {
     return target == path || target.substr(0, target.rfind('/')) == path;
   };
-  if (std::any_of(targets.begin(), targets.end(), goes_there))
-    return "a release deployed to one node would be deployed to all nodes at once";
+  if (std::any_of(targets.begin(), targets.end(), goes_there)) return kDeployedToAll;
   if (!targets.empty() && path == absl::StrCat(inspected.runtime().jetty_base(), "/work")) {
     return "as soon as one node unpacked a release in the shared directory, all nodes would serve it";
   }
@@ -294,6 +335,11 @@ std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescripti
       return absl::StrCat(path, " is shared by ", node, ", ", absl::StrJoin(owners, ", "),
                           "; give each node its own directory: ", why);
     }
+  }
+  // A directory that is exempt from markers is known to be shared only from the description.
+  for (const std::string& target : targets) {
+    if (NodesOf(input).size() == 1 || !absl::c_linear_search(resource.paths().shared(), target)) continue;
+    return absl::StrCat(target, " is listed under paths.shared; give each node its own directory: ", kDeployedToAll);
   }
   return "";
 }

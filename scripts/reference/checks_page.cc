@@ -99,8 +99,8 @@ If one of these is missing, the checks that need it report unknown.
   application is listing the directory just then, the removal waits up to 0.8 s for it. The files never remain for more
   than a few minutes. Nothing else is changed.
 - **Exploded applications.** Jetty deploys a directory in `webapps` again when its entries change, so the marker goes
-  into its `WEB-INF`. A directory without `WEB-INF` gets a marker only if the unit or `paths` names it as writable.
-  Otherwise a share that is mounted or linked at just that directory is not detected.
+  into its `WEB-INF`. A directory without `WEB-INF` gets no marker. If `paths` names it, the type of its file system
+  decides whether it counts as shared. Otherwise a share at just that directory is not detected.
 - **Requests.** Through each load balancer, four clients with their own cookies send four requests each.
 - **Files.** Jetty's files are read with the permissions of Jetty's user. They are read as root only if no other user
   can replace them. An unchanged file is read again every four to seven days. A check takes at most ten seconds. Files

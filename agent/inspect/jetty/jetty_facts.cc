@@ -171,7 +171,8 @@ class FactsReader {
     for (const std::string& directory : Webapps()) {
       AddExisting(directory, true, &facts_.archive_roots, &facts_.administrators);
     }
-    for (const std::string& directory : facts_.archive_roots) {
+    facts_.deployment_directories = facts_.archive_roots;
+    for (const std::string& directory : facts_.deployment_directories) {
       for (std::string& file : FilesWithExtension(directory, {".xml", ".properties"})) {
         facts_.descriptors.push_back(std::move(file));
       }

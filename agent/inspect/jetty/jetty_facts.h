@@ -87,6 +87,8 @@ struct JettyFacts {
   std::vector<std::string> writable_paths;
   // An application without a deployment directory of Jetty's runs from these paths (release_paths.h).
   std::vector<std::string> release_paths;
+  // Jetty watches these of the archive roots, and deploys what changes in them.
+  std::vector<std::string> deployment_directories;
   // These files in the deployment directories configure an application or an environment.
   std::vector<std::string> descriptors;
   // These are the temporary directories and the pid and state files.

@@ -63,7 +63,9 @@ std::vector<v1::MarkerSighting> Carry(const PathJob& job) {
   return sightings;
 }
 
-bool CanBeMarked(const v1::PathFact& fact) { return fact.exists() == v1::ANSWER_YES && fact.error().empty(); }
+bool CanBeMarked(const MarkedUnit& unit, const v1::PathFact& fact) {
+  return fact.exists() == v1::ANSWER_YES && fact.error().empty() && !unit.exempt_paths.contains(fact.path());
+}
 
 std::string HostPath(const std::vector<Mount>& host_mounts, const v1::PathFact& fact) {
   Mount mount;
@@ -82,7 +84,7 @@ v1::MarkerRecord RecordOf(const std::string& marker, absl::Time ends_at, const s
   const absl::StatusOr<std::vector<Mount>> host_mounts = MountsOf(0);
   for (const MarkedUnit& unit : units) {
     for (const v1::PathFact& fact : unit.inspection->paths()) {
-      if (!CanBeMarked(fact)) continue;
+      if (!CanBeMarked(unit, fact)) continue;
       v1::MarkedPath* const path = record.add_paths();
       path->set_unit(unit.unit->unit);
       path->set_path(fact.path());
@@ -97,7 +99,7 @@ void Mark(const MarkedUnit& unit, const std::string& marker, const std::string& 
   job.content = content;
   std::vector<v1::PathFact*> facts;
   for (v1::PathFact& fact : *unit.inspection->mutable_paths()) {
-    if (!CanBeMarked(fact)) continue;
+    if (!CanBeMarked(unit, fact)) continue;
     job.paths.push_back(fact.path());
     facts.push_back(&fact);
   }

@@ -3,6 +3,7 @@
 #ifndef JETTYFLEET_AGENT_INSPECT_MARKER_MARKERS_H_
 #define JETTYFLEET_AGENT_INSPECT_MARKER_MARKERS_H_
 
+#include <set>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct MarkerOptions {
 struct MarkedUnit {
   const UnitState* unit = nullptr;
   v1::ResourceInspection* inspection = nullptr;
+  // These paths of the inspection get no marker, and no error for the lack of one.
+  std::set<std::string> exempt_paths = {};
 };
 
 inline constexpr absl::Duration kLongestMarkerLife = absl::Hours(1);

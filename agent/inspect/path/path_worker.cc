@@ -159,7 +159,7 @@ class PathProbe {
   }
 
   v1::MarkerSighting Look(const std::string& marker) {
-    return InDirectory(MarkerDirectory(), marker, "cannot look for the marker file", [&marker](int directory) {
+    return InEitherDirectory(marker, "cannot look for the marker file", [&marker](int directory) {
       return UniqueFd(openat(directory, marker.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC | O_NONBLOCK | O_NOCTTY))
           .ok();
     });
@@ -179,10 +179,7 @@ class PathProbe {
       errno = error;
       return false;
     };
-    constexpr char kProblem[] = "the marker file cannot be removed";
-    // An earlier version may have left the marker in the top directory of a web application.
-    v1::MarkerSighting sighting = InDirectory(path_, marker, kProblem, remove);
-    if (sighting.seen() == v1::ANSWER_NO) sighting = InDirectory(MarkerDirectory(), marker, kProblem, remove);
+    v1::MarkerSighting sighting = InEitherDirectory(marker, "the marker file cannot be removed", remove);
     if (sighting.error().empty()) sighting.set_seen(v1::ANSWER_NO);
     return sighting;
   }
@@ -200,6 +197,14 @@ class PathProbe {
     struct stat about = {};
     const int error = AsWhoMay([&] { return lstat(web_inf.c_str(), &about) == 0 ? 0 : errno; });
     return error == 0 && S_ISDIR(about.st_mode) ? web_inf : path_;
+  }
+
+  // Agents of earlier versions put the marker into the top directory of a web application.
+  v1::MarkerSighting InEitherDirectory(const std::string& marker, const char* problem,
+                                       const std::function<bool(int directory)>& find) {
+    v1::MarkerSighting sighting = InDirectory(path_, marker, problem, find);
+    if (sighting.seen() != v1::ANSWER_NO) return sighting;
+    return InDirectory(MarkerDirectory(), marker, problem, find);
   }
 
   // Whether `find` finds the marker in the directory; false: it has set errno.

@@ -39,9 +39,9 @@ uint64_t CheckDesk::Check(const std::string& cluster, const v1::CheckRequest& re
                {next_caller_++, request.rehash(), request.diff(), response, std::move(done), clock_.WallNow()});
 }
 
-void CheckDesk::LookAtDirectories(const std::string& cluster, Take take) {
+void CheckDesk::LookAtDirectories(const std::string& cluster, std::vector<std::string> targets, Take take) {
   const auto refused = [take](const absl::Status&) { take(nullptr); };
-  Await(cluster, {next_caller_++, false, false, nullptr, refused, clock_.WallNow(), take});
+  Await(cluster, {next_caller_++, false, false, nullptr, refused, clock_.WallNow(), take, std::move(targets)});
 }
 
 uint64_t CheckDesk::Await(const std::string& cluster, Waiter waiter) {
@@ -80,9 +80,13 @@ void CheckDesk::Cancel(uint64_t caller) {
 void CheckDesk::Begin(Cluster* cluster) {
   auto running = std::make_unique<Running>();
   CheckOrder order{NewOperationId(kIdPrefix, clock_.WallNow()), RandomHex(kMarkerDigits), false};
-  for (const Waiter& waiter : cluster->waiters) order.rehash |= waiter.rehash;
+  order.targets = cluster->waiters.front().targets;
+  for (Waiter& waiter : std::exchange(cluster->waiters, {})) {
+    std::vector<Waiter>& queue = waiter.targets == order.targets ? running->waiters : cluster->waiters;
+    queue.push_back(std::move(waiter));
+  }
+  for (const Waiter& waiter : running->waiters) order.rehash |= waiter.rehash;
   running->run = std::make_unique<CheckRun>(std::move(order), agents_);
-  running->waiters = std::exchange(cluster->waiters, {});
   cluster->running = std::move(running);
 }
 
@@ -230,7 +234,7 @@ void OwnDirectories::Prove(const v1::DrillSpec& spec, std::function<void(Proof)>
   const bool may_keep_files =
       store == v1::SessionsDescription::STORE_FILE || store == v1::SessionsDescription::STORE_UNSPECIFIED;
   if (targets.empty() && !may_keep_files) return done({});
-  checks_.LookAtDirectories(spec.cluster(), [name = spec.resource(), targets, done](const CheckInput* input) {
+  checks_.LookAtDirectories(spec.cluster(), targets, [name = spec.resource(), targets, done](const CheckInput* input) {
     const v1::ResourceDescription* const its = input == nullptr ? nullptr : FindResource(input->view, name);
     done(its == nullptr ? Proof()
                         : Proof{SharedDirectory(*input, *its, targets), NodesWithReplacedRelease(*input, *its)});

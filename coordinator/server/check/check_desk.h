@@ -43,9 +43,10 @@ class CheckDesk : public Desk {
   uint64_t Check(const std::string& cluster, const v1::CheckRequest& request, v1::CheckReport* response, Done done);
 
   // Of everything that a check looks at only the hosts themselves, for `take`, which is called once; with nullptr where
-  // too many wait already.
+  // too many wait already. `targets` are the paths that a deployment replaces. They may add to what is inspected, so
+  // only callers with the same targets share a check.
   using Take = std::function<void(const CheckInput* input)>;
-  void LookAtDirectories(const std::string& cluster, Take take);
+  void LookAtDirectories(const std::string& cluster, std::vector<std::string> targets, Take take);
 
   // The caller waits no more; its `done` is called with CANCELLED, unless it has been called. A check for which nobody
   // waits ends as soon as its markers are gone.
@@ -63,6 +64,7 @@ class CheckDesk : public Desk {
     Done done;
     absl::Time asked_at;
     Take take = nullptr;  // instead of a report
+    std::vector<std::string> targets = {};
   };
   struct Running {
     std::unique_ptr<CheckRun> run;

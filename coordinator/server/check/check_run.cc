@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
 #include "absl/time/time.h"
@@ -65,7 +66,8 @@ std::string MarkerName(absl::string_view random, std::size_t index, absl::string
   return absl::StrCat("jettyfleet-marker-", random, MarkerEnd(index, node));
 }
 
-v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash) {
+v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash,
+                         const std::vector<std::string>& targets) {
   v1::Inspect order;
   order.set_rehash(rehash);
   for (const v1::ResourceDescription& described : description.resources()) {
@@ -75,6 +77,9 @@ v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash)
     std::set<std::string> paths(described.paths().local().begin(), described.paths().local().end());
     paths.insert(described.paths().shared().begin(), described.paths().shared().end());
     paths.insert(described.paths().volatile_().begin(), described.paths().volatile_().end());
+    for (const auto& [name, directory] : described.configuration()) {
+      if (absl::c_linear_search(targets, directory)) paths.insert(directory);
+    }
     *resource->mutable_paths() = {paths.begin(), paths.end()};
     *resource->mutable_archives() = described.identity().archives();
     *resource->mutable_configuration() = described.identity().configuration();
@@ -96,7 +101,9 @@ v1::LookForMarkers LookOrder(const v1::ClusterDescription& description, const In
     for (const v1::ResourceInspection& resource : inspection.resources()) {
       std::set<std::string>& paths = marked[resource.resource()];
       for (const v1::PathFact& path : resource.paths()) {
-        if (path.marked() && paths.size() < kMostPaths) paths.insert(path.path());
+        // A described path that is read-only for the unit has its marker too, without `marked`.
+        const bool is_described = path.source() == v1::PathFact::SOURCE_DESCRIPTION && path.exists() == v1::ANSWER_YES;
+        if ((path.marked() || is_described) && paths.size() < kMostPaths) paths.insert(path.path());
       }
       const auto add = [&paths](const std::string& folder) {
         if (!folder.empty() && paths.size() < kMostPaths) paths.insert(folder);
@@ -181,7 +188,7 @@ void CheckRun::Begin(const ClusterView& view, absl::Time now) {
   const auto connected =
       std::count_if(view.nodes.begin(), view.nodes.end(), [](const auto& node) { return node.second.connected; });
   v1::Action action;
-  *action.mutable_inspect() = InspectOrder(view.description, order_.rehash);
+  *action.mutable_inspect() = InspectOrder(view.description, order_.rehash, order_.targets);
   std::size_t index = 0;
   for (const auto& [node, host] : view.nodes) {
     HostLook& look = hosts_[node];

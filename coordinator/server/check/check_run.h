@@ -32,7 +32,9 @@ using Inspections = std::map<std::string, v1::Inspection>;
 std::string MarkerName(absl::string_view random, std::size_t index, absl::string_view node);
 
 // Every resource, with what the description adds to what agents find by themselves. Neither marker nor texts.
-v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash);
+// A directory under `configuration:` is included if it is one of the `targets` of a deployment.
+v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash,
+                         const std::vector<std::string>& targets = {});
 
 // What `node` is to look for: the markers of all other nodes that left one, in every path in which any node did and
 // wherever releases go.
@@ -54,6 +56,8 @@ struct CheckOrder {
   std::string id;             // "c-20261123-120000-12ab"; begins the names of all its actions
   std::string marker_random;  // for MarkerName
   bool rehash = false;
+  // A deployment is about to replace these paths.
+  std::vector<std::string> targets = {};
 };
 
 // Owned by CheckDesk; core thread only. Nothing blocks, and everything has an end: hosts that do not answer within 10 s

@@ -857,9 +857,33 @@ TEST(Checks, AReleaseAndSessionsNeedDirectoriesOfTheirOwn) {
   EXPECT_THAT(shared("/srv/conf", release, kFound, "/srv/conf"), HasSubstr("would be deployed to all nodes at once"));
   EXPECT_THAT(shared("/srv/work", release, kFound),
               HasSubstr("one node unpacked a release in the shared directory"));
+  EXPECT_THAT(shared("/srv/logs", release, kFound, "/srv/conf"), HasSubstr("/srv/conf is listed under paths.shared"));
   EXPECT_EQ(shared("/srv/work", {}, kFound), "") << "nothing new is unpacked";
   EXPECT_EQ(shared("/srv/logs", release, kFound), "") << "check tells of it";
   EXPECT_THAT(shared("/srv/sessions", {}, v1::PathFact::SOURCE_SESSION_STORE, "/srv/sessions"), HasSubstr("503"));
+}
+
+TEST(Checks, ADirectoryThatIsExemptFromMarkersIsJudgedByItsFileSystem) {
+  const auto finding_on = [](const std::string& fs_type, const std::string& id) {
+    HealthyCluster cluster;
+    cluster.described().mutable_paths()->add_shared("/srv/webapps/uploads");
+    for (const auto& [node, host] : cluster.hosts) {
+      v1::PathFact uploads = cluster.path(node);
+      uploads.set_path("/srv/webapps/uploads");
+      uploads.set_fs_type(fs_type);
+      uploads.set_marked(false);
+      *cluster.inspected(node).add_paths() = uploads;
+    }
+    for (const v1::Finding& finding : JudgeChecks(cluster.Input())) {
+      if (finding.id() == id) return finding;
+    }
+    return v1::Finding();
+  };
+  for (const char* const id : {"paths.proven", "paths.shared"}) {
+    EXPECT_EQ(finding_on("nfs4", id).passed(), kYes) << id;
+    EXPECT_THAT(finding_on("nfs4", id).summary(), HasSubstr("/srv/webapps/uploads: not tested"));
+  }
+  EXPECT_EQ(finding_on("ext4", "paths.shared").passed(), kNo) << "the share is not mounted";
 }
 
 TEST(Checks, EachIsSeenToFail) {

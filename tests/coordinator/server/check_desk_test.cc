@@ -59,6 +59,8 @@ class CheckDeskTest : public testing::Test {
     v1::ResourceDescription* const resource = description.add_resources();
     resource->set_name("jetty");
     resource->set_unit("jetty9");
+    (*resource->mutable_configuration())["settings"] = "/etc/shop";
+    (*resource->mutable_configuration())["templates"] = "/srv/templates";
     v1::LoadBalancerDescription* const balancer = description.add_load_balancers();
     balancer->set_host("lb-01");
     balancer->set_resource("jetty");
@@ -117,6 +119,9 @@ class CheckDeskTest : public testing::Test {
       v1::PathFact* const path = resource->add_paths();
       path->set_path("/var/lib/jetty9");
       path->set_marked(true);
+      for (const v1::InspectedResource& asked : action.inspect().resources()) {
+        for (const std::string& described : asked.paths()) resource->add_paths()->set_path(described);
+      }
     }
     agents_.Answer(result);
     desk_.OnChanged("blue");
@@ -258,12 +263,30 @@ TEST_F(CheckDeskTest, WhoAsksMeanwhileSharesTheNext) {
 TEST_F(CheckDeskTest, DirectoriesAreLookedAtWithoutTraffic) {
   std::promise<std::size_t> looked;
   OnCore([&] {
-    desk_.LookAtDirectories("blue", [&](const CheckInput* input) { looked.set_value(input->hosts.size()); });
+    desk_.LookAtDirectories("blue", {}, [&](const CheckInput* input) { looked.set_value(input->hosts.size()); });
   });
   EXPECT_EQ(looked.get_future().get(), 2u);
   WaitUntilIdle();
   EXPECT_EQ(traffic_asked_, 0);
   OnCore([this] { EXPECT_EQ(judged_, 0); });
+}
+
+TEST_F(CheckDeskTest, AConfigurationDirectoryIsInspectedOnlyForADeploymentIntoIt) {
+  std::vector<std::vector<std::string>> inspected;
+  const auto take = [&inspected](const CheckInput* input) {
+    std::vector<std::string>& paths = inspected.emplace_back();
+    for (const v1::PathFact& fact : input->hosts.at("node-01").inspection->resources(0).paths()) {
+      if (!fact.marked()) paths.push_back(fact.path());
+    }
+  };
+  OnCore([&] {
+    desk_.LookAtDirectories("blue", {"/etc/not-described"}, take);
+    // These two wait for the first one together.
+    desk_.LookAtDirectories("blue", {"/etc/shop"}, take);
+    desk_.LookAtDirectories("blue", {}, take);
+  });
+  WaitUntilIdle();
+  EXPECT_THAT(inspected, ElementsAre(IsEmpty(), ElementsAre("/etc/shop"), IsEmpty()));
 }
 
 TEST_F(CheckDeskTest, WhoGivesUpIsAnsweredAtOnceAndMarkersGo) {

@@ -189,6 +189,13 @@ def test_full_a_check_does_not_deploy_exploded_applications_again(lab):
     with (_exploded_application(lab, "shop", {"index.html": "shop", "WEB-INF/web.xml": "<web-app/>"}),
           _exploded_application(lab, "pictures", {"index.html": "pictures"})):
         _check_repeatedly(lab, 2)
+        lab.must(NODE, "chown", "jetty", "/opt/pictures")
+        _describe(lab, ("volatile: [/var/log/jetty9]", "volatile: [/var/log/jetty9], local: [/opt/pictures]"))()
+        try:
+            proven = _findings(lab)["paths.proven"]
+            check("/opt/pictures: not tested" in proven["summary"], str(proven))
+        finally:
+            _described(lab)()
         time.sleep(4)  # Jetty scans every second, and acts once a change has settled.
         journal = lab.must(NODE, "journalctl", "-u", "jetty9", since)
     started = re.findall(r"Started .*\{/opt/(\w+)\}", journal)

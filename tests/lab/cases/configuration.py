@@ -64,6 +64,27 @@ def test_what_jetty_would_not_start_with_is_refused(lab):
         check(_configurations(lab) == before, f"{why}: something was changed")
 
 
+def test_full_a_shared_directory_gets_no_configuration(lab):
+    places = lab.settings.places
+    archive = pushed_with(lab, f"echo '# changed' >> {places.jetty_unit}", "options")
+    before = _configurations(lab)
+    shared, sharing = "/var/lib/jettyfleet-power/lab-options", lab.nodes[:2]
+    try:
+        lab.must(sharing[0], "cp", "-a", places.options, shared)
+        for node in sharing:
+            lab.must(node, "mount", "--bind", shared, places.options)
+        for command in (["plan"], ["start", "--why", "lab test"]):
+            refused = lab.jettyfleet("rollout", *command, "--archive", archive, timeout=200)
+            check(refused.code == 4 and f"{places.options} is shared by" in refused.out + refused.err, str(refused))
+        check(_configurations(lab) == before, "something was changed")
+    finally:
+        for node in sharing:
+            lab.run(node, "umount", places.options)
+        lab.run(sharing[0], "rm", "-rf", shared)
+    planned = lab.jettyfleet("rollout", "plan", "--archive", archive)
+    check(planned.code == 0, str(planned))
+
+
 def test_full_a_jetty_that_opens_ports_by_options_gets_its_configuration(lab):
     """JMX by options, and what a monitoring agent opens by JAVA_TOOL_OPTIONS; here the debugger that Java brings."""
     before = _configurations(lab)

@@ -140,7 +140,7 @@ def one_webapps_for_all(site: Site) -> None:
     """All nodes mount webapps from one share (Clusters from Scratch, on active/active)."""
     site.jetty.after_chown += [f"mkdir -p {SHARE}; flock {SHARE} cp -a webapps/. {SHARE}/", f"mount -B {SHARE} webapps"]
     site.jetty.gone.insert(0, f"umount {site.jetty.base}/webapps || true; rm -rf {SHARE} || true")
-    site.true_causes.append(Cause("webapps is a directory shared by"))
+    site.true_causes.append(Cause("webapps is shared by"))
 
 
 @trait(only_for=["rollout"])
@@ -149,6 +149,14 @@ def new_configuration(site: Site) -> None:
     site.settings = "jetty.httpConfig.sendServerVersion=false\n"
     site.of_resource.append(f"configuration: {{jetty-base: {site.jetty.base}}}")
     site.may_change.append(SETTINGS)
+
+
+@trait(one_of="archive")
+def uploads_in_webapps(site: Site) -> None:
+    """Jetty serves a directory in webapps as static files, and the application writes into it."""
+    site.jetty.before_chown.append("mkdir -p webapps/uploads; echo picture > webapps/uploads/first.txt")
+    site.of_resource.append(f"paths: {{local: [{site.jetty.base}/webapps/uploads]}}")
+    site.questions.append(Question(["check"], "could not create the marker", is_true=False))
 
 
 @trait(one_of="pushed", only_for=["broken-release"])

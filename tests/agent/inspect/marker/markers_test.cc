@@ -165,10 +165,11 @@ TEST_F(MarkersTest, LeaveTheTopDirectoryOfAWebApplicationUnchanged) {
   EXPECT_TRUE(std::filesystem::last_write_time(shop) == before);
 }
 
-TEST_F(MarkersTest, AreAlsoRemovedFromTheTopDirectoryOfAWebApplication) {
+TEST_F(MarkersTest, AreAlsoFoundAndRemovedInTheTopDirectoryOfAWebApplication) {
   ASSERT_TRUE(Place({Directory("shop")}).ok());
   Directory("shop/WEB-INF");
   ASSERT_TRUE(Marked("shop"));
+  EXPECT_THAT(Look({directory_ / "shop"}, {kMarker}), ElementsAre("shop node1-1 ANSWER_YES"));
   ASSERT_TRUE(RemoveMarkers(options_, kMarker).ok());
   EXPECT_FALSE(Marked("shop"));
 }
