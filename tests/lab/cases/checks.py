@@ -156,14 +156,14 @@ def _page(lab, application):
 def _exploded_application(lab, name, files):
     """Deploys a directory on one node, through a link in webapps."""
     for path, text in files.items():
-        lab.must(NODE, "mkdir", "-p", os.path.dirname(f"/opt/{name}/{path}"))
-        lab.write(NODE, f"/opt/{name}/{path}", text)
-    lab.must(NODE, "ln", "-s", f"/opt/{name}", f"/var/lib/jetty9/webapps/{name}")
+        lab.must(NODE, "mkdir", "-p", os.path.dirname(f"/var/lib/jetty9/{name}/{path}"))
+        lab.write(NODE, f"/var/lib/jetty9/{name}/{path}", text)
+    lab.must(NODE, "ln", "-s", f"/var/lib/jetty9/{name}", f"/var/lib/jetty9/webapps/{name}")
     try:
         lab.wait_until(f"Jetty to deploy {name}", lambda: "Error" not in _page(lab, name), 60)
         yield
     finally:
-        lab.must(NODE, "rm", "-r", f"/var/lib/jetty9/webapps/{name}", f"/opt/{name}")
+        lab.must(NODE, "rm", "-r", f"/var/lib/jetty9/webapps/{name}", f"/var/lib/jetty9/{name}")
 
 
 def _check_repeatedly(lab, times):
@@ -189,16 +189,17 @@ def test_full_a_check_does_not_deploy_exploded_applications_again(lab):
     with (_exploded_application(lab, "shop", {"index.html": "shop", "WEB-INF/web.xml": "<web-app/>"}),
           _exploded_application(lab, "pictures", {"index.html": "pictures"})):
         _check_repeatedly(lab, 2)
-        lab.must(NODE, "chown", "jetty", "/opt/pictures")
-        _describe(lab, ("volatile: [/var/log/jetty9]", "volatile: [/var/log/jetty9], local: [/opt/pictures]"))()
+        pictures = "/var/lib/jetty9/pictures"
+        lab.must(NODE, "chown", "jetty", pictures)
+        _describe(lab, ("volatile: [/var/log/jetty9]", f"volatile: [/var/log/jetty9], local: [{pictures}]"))()
         try:
             proven = _findings(lab)["paths.proven"]
-            check("/opt/pictures: not tested" in proven["summary"], str(proven))
+            check(f"{pictures}: not tested" in proven["summary"], str(proven))
         finally:
             _described(lab)()
         time.sleep(4)  # Jetty scans every second, and acts once a change has settled.
         journal = lab.must(NODE, "journalctl", "-u", "jetty9", since)
-    started = re.findall(r"Started .*\{/opt/(\w+)\}", journal)
+    started = re.findall(r"Started .*\{/var/lib/jetty9/(\w+)\}", journal)
     check(started == ["shop", "pictures"], f"Jetty has deployed {started}")
 
 
