@@ -221,6 +221,9 @@ def check_port_that_relays(site: Site) -> None:
 )
 def weight_set_by_hand(site: Site) -> None:
     """Somebody gave a server less to do, by the socket, and it has to stay so."""
+    if site.balancer.balance == "source":
+        # With its default hash, HAProxy accepts only the weights 0% and 100% at run time.
+        site.balancer.backend.append("hash-type consistent")
     server = f"{site.balancer.name}/{site.balancer.server(site.nodes[0])}"
     site.before_operation.append(on_the_socket(f"set server {server} weight 50%"))
     if not site.balancer.check_port:
