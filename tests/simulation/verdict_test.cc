@@ -184,6 +184,7 @@ TEST(Verdict, ARollbackThatMissesItsDeadlineFailsIfTheLoadBalancerNeverConfirmsI
       RunRolloutOn({.rollout = SimSetup::Rollout::kBack, .targets = {"node-01"}, .decide = with_server_down});
   ASSERT_THAT(run.ends, SizeIs(1));
   EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_FAILED);
+  EXPECT_THAT(run.ends[0].reason(), testing::HasSubstr("node-01: the instance had not recovered 1s after"));
 }
 
 TEST(Verdict, ARollbackThatMissesItsDeadlinePassesOnceItsNodeHasClients) {

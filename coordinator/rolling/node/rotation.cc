@@ -15,6 +15,7 @@
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/repair/repair.h"
+#include "coordinator/rolling/rollout/late_rollback.h"
 
 namespace jettyfleet {
 namespace {
@@ -47,10 +48,11 @@ std::vector<Lease> ServerLeasesOf(const NodeRun& run, const Application& applica
 
 // Returns true if the load balancer has to pass a new health check on the server before it sends clients there. That is
 // waived after the operation was stopped, because clients may have no other server, and for a server without an
-// instance, which is marked down already.
+// instance, which is marked down already. A rollback that may still pass needs the check as its proof.
 bool NeedsHealthCheckBeforeClients(const Lease& lease, const StepContext& context) {
   const Operation& operation = context.op;
-  if (operation.stop.has_value() || operation.policy.leaves_node_out) return false;
+  if (operation.policy.leaves_node_out) return false;
+  if (operation.stop.has_value() && !MayRollbackPassLate(operation)) return false;
   const v1::LoadBalancerDescription* const balancer = LoadBalancerOfLease(lease, context.view);
   const bool is_own = balancer == nullptr || balancer->resource() == operation.spec.resource();
   return absl::c_none_of(operation.visits, [&](const NodeRun& run) {
