@@ -78,7 +78,15 @@ std::string NodeVersions::NameReleaseOfNode(const ClusterView& view, const std::
       served.empty() || absl::c_any_of(names, [&served](const std::string& name) {
         return name.ends_with(absl::StrCat(" ", served)) || IsSameVersion(name.substr(name.rfind(' ') + 1), served);
       });
-  return absl::StrCat(absl::StrJoin(names, " and "), agree ? "" : absl::StrCat(" (serving ", served, ")"));
+  std::string deployed = absl::StrJoin(names, " and ");
+  if (agree) return deployed;
+  // The health page shows the application's version, which need not be that of its configuration.
+  const bool has_only_configurations = absl::c_all_of(marks, [this](const std::string& mark) {
+    const auto found = releases_by_digest_.find(mark);
+    return found != releases_by_digest_.end() && found->second.is_configuration;
+  });
+  return has_only_configurations ? absl::StrCat("version ", served, " with configuration ", deployed)
+                                 : absl::StrCat(deployed, " (serving ", served, ")");
 }
 
 void NodeVersions::FillReleases(const ClusterView& view, v1::ClusterStatus* status) const {

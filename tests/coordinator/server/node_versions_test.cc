@@ -46,5 +46,31 @@ TEST(NodeVersionsTest, NamesWhatTheHealthPageShowsOrElseWhatWasDeployed) {
   EXPECT_TRUE(status.nodes(2).deployed_versions().empty());
 }
 
+std::string NameWhileServingVersionOne(bool is_configuration) {
+  ClusterView view = HealthyView();
+  view.nodes["node-01"].report.mutable_http(0)->set_version("1");
+  v1::ReleaseRuleFact* const rule = view.nodes["node-02"].report.mutable_cib()->add_release_rules();
+  rule->set_resource(CloneOf(*Dc(&view), view.description.resources(0)));
+  rule->add_nodes()->set_node("node-01");
+  rule->mutable_nodes(0)->set_release("digest");
+  v1::ArchiveIndex index;
+  v1::ArchiveEntry* const entry = index.add_entries();
+  entry->set_sha256("digest");
+  entry->set_name("shop");
+  entry->set_version("2");
+  entry->set_configuration(is_configuration);
+  v1::DrillSpec rollback;
+  rollback.set_resource(view.description.resources(0).name());
+  rollback.add_nodes("node-01");
+  v1::RollbackRolloutResponse response;
+  NodeVersions(index).DescribeRollback(view, rollback, &response);
+  return response.changes(0).from();
+}
+
+TEST(NodeVersionsTest, AConfigurationsVersionDoesNotContradictTheHealthPage) {
+  EXPECT_EQ(NameWhileServingVersionOne(/*is_configuration=*/true), "version 1 with configuration shop 2");
+  EXPECT_EQ(NameWhileServingVersionOne(/*is_configuration=*/false), "shop 2 (serving 1)");
+}
+
 }  // namespace
 }  // namespace jettyfleet
