@@ -62,9 +62,10 @@ def connections_handed_on(site: Site) -> None:
 
 @trait(not_with={"connections-handed-on": "HAProxy repeats no request in mode tcp"})
 def ready_for_a_power_cut(site: Site) -> None:
-    """The backend has the lines that docs/load-balancers.md gives for a node that loses power."""
+    """The backend has the lines that docs/reference/balancers.md describes for a node that loses power."""
     site.balancer.backend += [
         "option http-server-close",
+        "option http-pretend-keepalive",
         "option srvtcpka",
         "srvtcpka-idle 1s",
         "srvtcpka-intvl 1s",
