@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
@@ -28,6 +29,12 @@ bool IsShared(const std::string& fs_type) {
 // Gone after a reboot, or with the container.
 bool IsVolatile(const std::string& fs_type) {
   return fs_type == "tmpfs" || fs_type == "ramfs" || fs_type == "overlay" || fs_type == "aufs";
+}
+
+// A file system that is neither known to be local nor known to be shared, such as most FUSE types, may be either.
+bool IsLocal(const std::string& fs_type) {
+  static const auto* const types = new std::set<std::string>{"ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs"};
+  return types->contains(fs_type) || IsVolatile(fs_type);
 }
 
 bool IsShareable(const v1::ResourceDescription& resource, const std::string& path) {
@@ -135,12 +142,16 @@ std::map<std::string, std::string> ExemptPaths(const CheckInput& input, const st
   return exempt;
 }
 
-// Returns the end of a passed check's summary, which names the paths that the check does not cover.
-std::string ExemptPathsNote(const CheckInput& input, const v1::ResourceDescription& resource) {
+std::set<std::string> ExemptPathsOfAllNodes(const CheckInput& input, const v1::ResourceDescription& resource) {
   std::set<std::string> paths;
   for (const std::string& node : NodesOf(input)) {
     for (const auto& [path, fs_type] : ExemptPaths(input, node, resource)) paths.insert(path);
   }
+  return paths;
+}
+
+// Returns the end of a passed check's summary, which names the paths that the check does not cover.
+std::string ExemptPathsNote(const std::set<std::string>& paths) {
   return paths.empty() ? "" : absl::StrCat(" (", absl::StrJoin(paths, ", "), ": ", kWhyExempt, ")");
 }
 
@@ -179,19 +190,21 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
         for (const v1::PathFact& path : inspected->paths()) {
           if (path.marked() || path.exists() == v1::ANSWER_NO || exempt.contains(path.path())) continue;
           unknown.push_back(absl::StrCat(path.path(),
-                                         ": could not create the marker file that detects shared directories",
+                                         ": has no marker file, so a shared directory would not be detected",
                                          path.writable_error().empty() ? "" : ": ", path.writable_error()));
         }
         return Worst(bad, unknown, Good("contains no other node's marker"));
       },
       absl::StrCat("each node has its own directories: no node can see a marker file created by another node",
-                   ExemptPathsNote(input, resource)),
+                   ExemptPathsNote(ExemptPathsOfAllNodes(input, resource))),
       "another node uses the same directory");
 }
 
 Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& resource) {
   const std::vector<std::string> nodes = NodesOf(input);
   if (resource.paths().shared().empty() || nodes.size() == 1) return Passed("the description has no shared paths");
+  std::set<std::string> untested = ExemptPathsOfAllNodes(input, resource);
+  std::erase_if(untested, [&](const std::string& path) { return !IsShareable(resource, path); });
   return OnEach(
       nodes,
       [&](const std::string& node) {
@@ -199,17 +212,24 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
         if (!sightings.ok()) return NotSeen(std::string(sightings.status().message()));
         std::vector<std::string> bad;
         std::vector<std::string> unknown;
+        std::vector<std::string> good;
         const std::map<std::string, std::string> exempt = ExemptPaths(input, node, resource);
         for (const std::string& path : resource.paths().shared()) {
           if (exempt.contains(path)) {
             const std::string& fs_type = exempt.at(path);
-            if (!IsShared(fs_type))
+            if (IsLocal(fs_type)) {
               bad.push_back(absl::StrCat(path, ": is on ", fs_type, ", not on a network file system"));
+            } else {
+              good.push_back(absl::StrCat(path, ": is on ", fs_type));
+            }
             continue;
           }
           const auto owners = sightings->owners.find(path);
           const std::size_t seen = owners == sightings->owners.end() ? 0 : owners->second.size();
-          if (seen + 1 >= nodes.size()) continue;
+          if (seen + 1 >= nodes.size()) {
+            good.push_back(absl::StrCat(path, ": contains every other node's marker"));
+            continue;
+          }
           const auto problem = sightings->problems.find(path);
           const std::string text =
               absl::StrCat(path, ": contains marker files from ", seen, " of the ", nodes.size() - 1, " other nodes");
@@ -219,9 +239,9 @@ Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& r
             bad.push_back(text);
           }
         }
-        return Worst(bad, unknown, Good("contains every other node's marker"));
+        return Worst(bad, unknown, Good(absl::StrJoin(good, "\n")));
       },
-      absl::StrCat("every shared path is the same directory on all nodes", ExemptPathsNote(input, resource)),
+      absl::StrCat("every shared path is the same directory on all nodes", ExemptPathsNote(untested)),
       "a path under paths.shared is not shared with all other nodes");
 }
 
@@ -321,6 +341,28 @@ std::string WhyOwn(const v1::ResourceInspection& inspected, const std::string& p
                       : "";
 }
 
+// Returns why a target that no marker has tested counts as shared, or an empty string if nothing says that it is.
+std::string WhyUnmarkedTargetIsShared(const CheckInput& input, const v1::ResourceDescription& resource,
+                                      const std::string& target) {
+  const std::vector<std::string> nodes = NodesOf(input);
+  std::map<std::pair<std::string, std::string>, std::string> node_by_mount;
+  std::set<std::string> marked_on;
+  for (const std::string& node : nodes) {
+    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
+    if (inspected == nullptr) continue;
+    for (const v1::PathFact& path : inspected->paths()) {
+      if (path.path() != target) continue;
+      if (path.marked()) marked_on.insert(node);
+      if (path.marked() || !IsShared(path.fs_type())) continue;
+      const std::string& first =
+          node_by_mount.try_emplace({path.mount_source(), path.mount_root()}, node).first->second;
+      if (first != node) return absl::StrCat("is on ", path.mount_source(), " on both ", first, " and ", node);
+    }
+  }
+  const bool is_listed = absl::c_linear_search(resource.paths().shared(), target);
+  return is_listed && nodes.size() > 1 && marked_on.size() < nodes.size() ? "is listed under paths.shared" : "";
+}
+
 }  // namespace
 
 std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescription& resource,
@@ -336,10 +378,9 @@ std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescripti
                           "; give each node its own directory: ", why);
     }
   }
-  // A directory that is exempt from markers is known to be shared only from the description.
   for (const std::string& target : targets) {
-    if (NodesOf(input).size() == 1 || !absl::c_linear_search(resource.paths().shared(), target)) continue;
-    return absl::StrCat(target, " is listed under paths.shared; give each node its own directory: ", kDeployedToAll);
+    const std::string why = WhyUnmarkedTargetIsShared(input, resource, target);
+    if (!why.empty()) return absl::StrCat(target, " ", why, "; give each node its own directory: ", kDeployedToAll);
   }
   return "";
 }

@@ -24,7 +24,8 @@
 namespace jettyfleet {
 
 // Core thread only; owned by the Coordinator. On each cluster one check runs at a time. Whoever asks while it runs
-// waits for the next, which all who wait share: its answer rests on nothing older than their questions.
+// waits for the next, so that the answer rests on nothing older than the question. Callers that wait with the same
+// deployment targets share one check.
 class CheckDesk : public Desk {
  public:
   struct Seams {

@@ -465,57 +465,92 @@ std::vector<Row> PortRows() {
 std::vector<Row> PathRows() {
   return {
       {"paths.writable", kNo, "cannot write", [](HealthyCluster& c) { c.path(kTwo).set_writable(kNo); }, {kTwo}},
-      {"paths.writable", kUnknown, "stopped", [](HealthyCluster& c) {
+      {"paths.writable",
+       kUnknown,
+       "stopped",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_writable(kUnknown);
          c.path(kTwo).set_writable_error("the unit is stopped");
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"paths.writable", kNo, "does not exist", [](HealthyCluster& c) { c.path(kTwo).set_exists(kNo); }, {kTwo}},
-      {"paths.writable", kYes, "", [](HealthyCluster& c) {
+      {"paths.writable", kYes, "",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_exists(kNo);
          c.path(kTwo).set_source(v1::PathFact::SOURCE_UNIT);
        }},
-      {"paths.node-local", kNo, "nfs4 of filer:/x", [](HealthyCluster& c) {
+      {"paths.node-local",
+       kNo,
+       "nfs4 of filer:/x",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("nfs4");
          c.path(kTwo).set_mount_source("filer:/x");
-       }, {kTwo}},
-      {"paths.node-local", kYes, "", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"paths.node-local", kYes, "",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("nfs4");
          c.described().mutable_paths()->add_shared("/srv/data");
        }},
-      {"paths.proven", kNo, "contains a marker file created by node-01",
-       [](HealthyCluster& c) { See(c, kTwo, 0, kYes); }, {kTwo}},
-      {"paths.proven", kNo, "contains a marker file created by node-03",
-       [](HealthyCluster& c) { See(c, kTwo, 1, kYes); }, {kTwo}},
-      {"paths.proven", kYes, "", [](HealthyCluster& c) {
+      {"paths.proven",
+       kNo,
+       "contains a marker file created by node-01",
+       [](HealthyCluster& c) { See(c, kTwo, 0, kYes); },
+       {kTwo}},
+      {"paths.proven",
+       kNo,
+       "contains a marker file created by node-03",
+       [](HealthyCluster& c) { See(c, kTwo, 1, kYes); },
+       {kTwo}},
+      {"paths.proven", kYes, "",
+       [](HealthyCluster& c) {
          See(c, kTwo, 0, kYes);
          c.described().mutable_paths()->add_shared("/srv");
        }},
       {"paths.proven", kUnknown, "stale", [](HealthyCluster& c) { See(c, kTwo, 0, kUnknown, "stale handle"); }, {kTwo}},
-      {"paths.proven", kUnknown, "could not create the marker file",
-       [](HealthyCluster& c) { c.path(kTwo).set_marked(false); }, {kTwo}},
-      {"paths.proven", kUnknown, "gone", [](HealthyCluster& c) { c.hosts.at(kTwo).sightings = absl::UnavailableError("gone"); }, {kTwo}},
+      {"paths.proven",
+       kUnknown,
+       "has no marker file",
+       [](HealthyCluster& c) { c.path(kTwo).set_marked(false); },
+       {kTwo}},
+      {"paths.proven",
+       kUnknown,
+       "gone",
+       [](HealthyCluster& c) { c.hosts.at(kTwo).sightings = absl::UnavailableError("gone"); },
+       {kTwo}},
       {"paths.shared", kNo, "contains marker files from 0 of the 2",
        [](HealthyCluster& c) { c.described().mutable_paths()->add_shared("/srv/data"); }},
-      {"paths.shared", kYes, "", [](HealthyCluster& c) {
+      {"paths.shared", kYes, "",
+       [](HealthyCluster& c) {
          c.described().mutable_paths()->add_shared("/srv/data");
          for (const auto& [node, look] : c.hosts) {
            for (int i : {0, 1}) See(c, node, i, kYes);
          }
        }},
-      {"paths.own-disk", kNo, "which node-02 also uses", [](HealthyCluster& c) {
+      {"paths.own-disk",
+       kNo,
+       "which node-02 also uses",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_fs_uuid("uuid-node-01");
          c.path(kTwo).set_disk_serial("disk-node-01");
-       }, {"node-01", kTwo}},
+       },
+       {"node-01", kTwo}},
       {"paths.own-disk", kYes, "", [](HealthyCluster& c) { c.path(kTwo).set_fs_uuid("uuid-node-01"); }},
-      {"paths.own-disk", kUnknown, "has no serial", [](HealthyCluster& c) {
+      {"paths.own-disk",
+       kUnknown,
+       "has no serial",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_fs_uuid("uuid-node-01");
          c.path(kTwo).clear_disk_serial();
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"paths.space", kNo, "4.0 % free", [](HealthyCluster& c) { c.path(kTwo).set_free_bytes(400000); }, {kTwo}},
       {"paths.space", kNo, "inodes free", [](HealthyCluster& c) { c.path(kTwo).set_free_inodes(4); }, {kTwo}},
-      {"paths.space", kNo, "less than 60 %", [](HealthyCluster& c) { c.described().mutable_paths()->set_min_free_percent(60); }},
+      {"paths.space", kNo, "less than 60 %",
+       [](HealthyCluster& c) { c.described().mutable_paths()->set_min_free_percent(60); }},
       {"paths.lasting", kNo, "on tmpfs", [](HealthyCluster& c) { c.path(kTwo).set_fs_type("tmpfs"); }, {kTwo}},
-      {"paths.lasting", kYes, "", [](HealthyCluster& c) {
+      {"paths.lasting", kYes, "",
+       [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("tmpfs");
          c.described().mutable_paths()->add_volatile_("/srv/data");
        }},
@@ -884,6 +919,29 @@ TEST(Checks, ADirectoryThatIsExemptFromMarkersIsJudgedByItsFileSystem) {
     EXPECT_THAT(finding_on("nfs4", id).summary(), HasSubstr("/srv/webapps/uploads: not tested"));
   }
   EXPECT_EQ(finding_on("ext4", "paths.shared").passed(), kNo) << "the share is not mounted";
+  EXPECT_EQ(finding_on("fuse.rclone", "paths.shared").passed(), kYes);
+  EXPECT_THAT(finding_on("nfs4", "paths.shared").DebugString(), testing::Not(HasSubstr("contains every other")));
+}
+
+TEST(Checks, ATargetWithoutAMarkerIsSharedIfTwoNodesMountTheSameExport) {
+  constexpr char kTarget[] = "/srv/webapps/static";
+  HealthyCluster cluster;
+  std::vector<v1::PathFact*> facts;
+  for (const auto& [node, host] : cluster.hosts) {
+    v1::PathFact* const fact = facts.emplace_back(cluster.inspected(node).add_paths());
+    fact->set_path(kTarget);
+    fact->set_fs_type("nfs4");
+    fact->set_mount_source("files:/" + node);
+  }
+  const auto refusal = [&] { return SharedDirectory(cluster.Input(), cluster.described(), {kTarget}); };
+  EXPECT_EQ(refusal(), "");
+
+  facts[1]->set_mount_source(facts[0]->mount_source());
+  EXPECT_THAT(refusal(), HasSubstr("/srv/webapps/static is on files:/node-01 on both node-01 and node-02"));
+
+  cluster.described().mutable_paths()->add_shared(kTarget);
+  for (v1::PathFact* const fact : facts) fact->set_marked(true);
+  EXPECT_EQ(refusal(), "") << "markers that no other node sees outweigh the mount and the description";
 }
 
 TEST(Checks, EachIsSeenToFail) {
