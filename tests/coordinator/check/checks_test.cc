@@ -465,92 +465,57 @@ std::vector<Row> PortRows() {
 std::vector<Row> PathRows() {
   return {
       {"paths.writable", kNo, "cannot write", [](HealthyCluster& c) { c.path(kTwo).set_writable(kNo); }, {kTwo}},
-      {"paths.writable",
-       kUnknown,
-       "stopped",
-       [](HealthyCluster& c) {
+      {"paths.writable", kUnknown, "stopped", [](HealthyCluster& c) {
          c.path(kTwo).set_writable(kUnknown);
          c.path(kTwo).set_writable_error("the unit is stopped");
-       },
-       {kTwo}},
+       }, {kTwo}},
       {"paths.writable", kNo, "does not exist", [](HealthyCluster& c) { c.path(kTwo).set_exists(kNo); }, {kTwo}},
-      {"paths.writable", kYes, "",
-       [](HealthyCluster& c) {
+      {"paths.writable", kYes, "", [](HealthyCluster& c) {
          c.path(kTwo).set_exists(kNo);
          c.path(kTwo).set_source(v1::PathFact::SOURCE_UNIT);
        }},
-      {"paths.node-local",
-       kNo,
-       "nfs4 of filer:/x",
-       [](HealthyCluster& c) {
+      {"paths.node-local", kNo, "nfs4 of filer:/x", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("nfs4");
          c.path(kTwo).set_mount_source("filer:/x");
-       },
-       {kTwo}},
-      {"paths.node-local", kYes, "",
-       [](HealthyCluster& c) {
+       }, {kTwo}},
+      {"paths.node-local", kYes, "", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("nfs4");
          c.described().mutable_paths()->add_shared("/srv/data");
        }},
-      {"paths.proven",
-       kNo,
-       "contains a marker file created by node-01",
-       [](HealthyCluster& c) { See(c, kTwo, 0, kYes); },
-       {kTwo}},
-      {"paths.proven",
-       kNo,
-       "contains a marker file created by node-03",
-       [](HealthyCluster& c) { See(c, kTwo, 1, kYes); },
-       {kTwo}},
-      {"paths.proven", kYes, "",
-       [](HealthyCluster& c) {
+      {"paths.proven", kNo, "contains a marker file created by node-01",
+       [](HealthyCluster& c) { See(c, kTwo, 0, kYes); }, {kTwo}},
+      {"paths.proven", kNo, "contains a marker file created by node-03",
+       [](HealthyCluster& c) { See(c, kTwo, 1, kYes); }, {kTwo}},
+      {"paths.proven", kYes, "", [](HealthyCluster& c) {
          See(c, kTwo, 0, kYes);
          c.described().mutable_paths()->add_shared("/srv");
        }},
       {"paths.proven", kUnknown, "stale", [](HealthyCluster& c) { See(c, kTwo, 0, kUnknown, "stale handle"); }, {kTwo}},
-      {"paths.proven",
-       kUnknown,
-       "has no marker file",
-       [](HealthyCluster& c) { c.path(kTwo).set_marked(false); },
-       {kTwo}},
-      {"paths.proven",
-       kUnknown,
-       "gone",
-       [](HealthyCluster& c) { c.hosts.at(kTwo).sightings = absl::UnavailableError("gone"); },
-       {kTwo}},
+      {"paths.proven", kUnknown, "has no marker file",
+       [](HealthyCluster& c) { c.path(kTwo).set_marked(false); }, {kTwo}},
+      {"paths.proven", kUnknown, "gone", [](HealthyCluster& c) { c.hosts.at(kTwo).sightings = absl::UnavailableError("gone"); }, {kTwo}},
       {"paths.shared", kNo, "contains marker files from 0 of the 2",
        [](HealthyCluster& c) { c.described().mutable_paths()->add_shared("/srv/data"); }},
-      {"paths.shared", kYes, "",
-       [](HealthyCluster& c) {
+      {"paths.shared", kYes, "", [](HealthyCluster& c) {
          c.described().mutable_paths()->add_shared("/srv/data");
          for (const auto& [node, look] : c.hosts) {
            for (int i : {0, 1}) See(c, node, i, kYes);
          }
        }},
-      {"paths.own-disk",
-       kNo,
-       "which node-02 also uses",
-       [](HealthyCluster& c) {
+      {"paths.own-disk", kNo, "which node-02 also uses", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_uuid("uuid-node-01");
          c.path(kTwo).set_disk_serial("disk-node-01");
-       },
-       {"node-01", kTwo}},
+       }, {"node-01", kTwo}},
       {"paths.own-disk", kYes, "", [](HealthyCluster& c) { c.path(kTwo).set_fs_uuid("uuid-node-01"); }},
-      {"paths.own-disk",
-       kUnknown,
-       "has no serial",
-       [](HealthyCluster& c) {
+      {"paths.own-disk", kUnknown, "has no serial", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_uuid("uuid-node-01");
          c.path(kTwo).clear_disk_serial();
-       },
-       {kTwo}},
+       }, {kTwo}},
       {"paths.space", kNo, "4.0 % free", [](HealthyCluster& c) { c.path(kTwo).set_free_bytes(400000); }, {kTwo}},
       {"paths.space", kNo, "inodes free", [](HealthyCluster& c) { c.path(kTwo).set_free_inodes(4); }, {kTwo}},
-      {"paths.space", kNo, "less than 60 %",
-       [](HealthyCluster& c) { c.described().mutable_paths()->set_min_free_percent(60); }},
+      {"paths.space", kNo, "less than 60 %", [](HealthyCluster& c) { c.described().mutable_paths()->set_min_free_percent(60); }},
       {"paths.lasting", kNo, "on tmpfs", [](HealthyCluster& c) { c.path(kTwo).set_fs_type("tmpfs"); }, {kTwo}},
-      {"paths.lasting", kYes, "",
-       [](HealthyCluster& c) {
+      {"paths.lasting", kYes, "", [](HealthyCluster& c) {
          c.path(kTwo).set_fs_type("tmpfs");
          c.described().mutable_paths()->add_volatile_("/srv/data");
        }},
