@@ -346,13 +346,14 @@ std::string WhyUnmarkedTargetIsShared(const CheckInput& input, const v1::Resourc
                                       const std::string& target) {
   const std::vector<std::string> nodes = NodesOf(input);
   std::map<std::pair<std::string, std::string>, std::string> node_by_mount;
-  std::set<std::string> marked_on;
+  std::set<std::string> tested_on;
   for (const std::string& node : nodes) {
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
     if (inspected == nullptr) continue;
     for (const v1::PathFact& path : inspected->paths()) {
       if (path.path() != target) continue;
-      if (path.marked()) marked_on.insert(node);
+      const absl::StatusOr<Sightings> sightings = SightingsAt(input, node, resource);
+      if (path.marked() && sightings.ok() && !sightings->problems.contains(target)) tested_on.insert(node);
       if (path.marked() || !IsShared(path.fs_type())) continue;
       const std::string& first =
           node_by_mount.try_emplace({path.mount_source(), path.mount_root()}, node).first->second;
@@ -360,7 +361,7 @@ std::string WhyUnmarkedTargetIsShared(const CheckInput& input, const v1::Resourc
     }
   }
   const bool is_listed = absl::c_linear_search(resource.paths().shared(), target);
-  return is_listed && nodes.size() > 1 && marked_on.size() < nodes.size() ? "is listed under paths.shared" : "";
+  return is_listed && nodes.size() > 1 && tested_on.size() < nodes.size() ? "is listed under paths.shared" : "";
 }
 
 }  // namespace

@@ -907,6 +907,9 @@ TEST(Checks, ATargetWithoutAMarkerIsSharedIfTwoNodesMountTheSameExport) {
   cluster.described().mutable_paths()->add_shared(kTarget);
   for (v1::PathFact* const fact : facts) fact->set_marked(true);
   EXPECT_EQ(refusal(), "") << "markers that no other node sees outweigh the mount and the description";
+
+  cluster.hosts.at(kTwo).sightings = absl::UnavailableError("gone");
+  EXPECT_THAT(refusal(), HasSubstr("is listed under paths.shared")) << "a node has not looked for the markers";
 }
 
 TEST(Checks, EachIsSeenToFail) {
