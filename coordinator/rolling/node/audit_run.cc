@@ -99,10 +99,18 @@ absl::Time OldestReportTimeForAudit(absl::Time began, const Operation& operation
   return has_acted ? began : audited_at;
 }
 
+// Returns how long an audit waits for facts that are unknown. A longer gate deadline applies only while those facts can
+// still fail the operation, so that it delays neither an abort nor the rollback after a failure.
+absl::Duration TimeoutForUnknownFacts(OnFinding on_finding, const StepContext& context) {
+  const absl::Duration usual = LimitsFor(context.view.description, {}).gate;
+  if (on_finding == OnFinding::kOnlyRecord || context.op.is_stopped()) return usual;
+  return std::max(usual, FromProto(context.op.spec.gate_deadline()));
+}
+
 // Compares the cluster with the baseline of the node `first`, and writes the findings to `audit`. Returns Done when
 // they are final: all checks pass, or a failed or unknown one has stayed so until its deadline.
-StepResult CollectFindings(const NodeRun& first, const std::string& name, absl::Time began, StepContext* context,
-                           v1::AuditEnded* audit) {
+StepResult CollectFindings(const NodeRun& first, const std::string& name, absl::Time began, OnFinding on_finding,
+                           StepContext* context, v1::AuditEnded* audit) {
   began = std::max(began, context->op.resumed_at);
   LeftoverSurvey survey{.name = absl::StrCat(name, "/after"), .since = OldestReportTimeForAudit(began, context->op)};
   for (const auto& [node, leftovers] : first.audit_baseline->leftovers()) {
@@ -116,7 +124,7 @@ StepResult CollectFindings(const NodeRun& first, const std::string& name, absl::
   const v1::AuditFinding* const worst = WorstFinding(findings);
   if (worst == nullptr) return StepResult::Done();
   const bool has_failed = worst->verdict() == v1::AuditFinding::VERDICT_FAILED;
-  const absl::Time deadline = began + (has_failed ? kAuditSettle : LimitsFor(context->view.description, {}).gate);
+  const absl::Time deadline = began + (has_failed ? kAuditSettle : TimeoutForUnknownFacts(on_finding, *context));
   if (context->now >= deadline) return StepResult::Done();
   context->WakeAt(deadline);
   for (const v1::AuditFinding& finding : findings) {
@@ -162,7 +170,7 @@ StepResult AuditNode(const NodeRun& run, OnFinding on_finding, StepContext* cont
   if (run.audit.has_value() || !run.audit_baseline.has_value()) return StepResult::Done();
   v1::AuditEnded audit;
   audit.set_node(run.node);
-  RETURN_UNLESS_DONE(CollectFindings(run, run.Group(), run.Entered(v1::NODE_STEP_AUDIT), context, &audit));
+  RETURN_UNLESS_DONE(CollectFindings(run, run.Group(), run.Entered(v1::NODE_STEP_AUDIT), on_finding, context, &audit));
   for (const v1::Surprise& surprise : FindDeviationsFromPrediction(run, *context)) *audit.add_surprises() = surprise;
   return RecordFindings(audit, on_finding, context);
 }
@@ -173,7 +181,7 @@ StepResult AuditOperation(OnFinding on_finding, StepContext* context) {
   if (operation.audit.has_value() || first == nullptr || !operation.Touched()) return StepResult::Done();
   if (operation.audit_began_at == absl::InfinitePast()) return context->RecordFinalAuditStart();
   v1::AuditEnded audit;
-  RETURN_UNLESS_DONE(CollectFindings(*first, "end", operation.audit_began_at, context, &audit));
+  RETURN_UNLESS_DONE(CollectFindings(*first, "end", operation.audit_began_at, on_finding, context, &audit));
   return RecordFindings(audit, on_finding, context);
 }
 

@@ -103,6 +103,24 @@ std::vector<DecideCase> CasesWithAudits() {
 
 INSTANTIATE_TEST_SUITE_P(AuditWithAudits, Decides, testing::ValuesIn(CasesWithAudits()), CaseName);
 
+std::vector<DecideCase> CasesWithAGateDeadline() {
+  const auto with_gate_deadline = [](int seconds) {
+    Records records = With(Auditing(), AllLooked("node-01/after", absl::Seconds(20)));
+    records[0].mutable_operation_began()->mutable_spec()->mutable_gate_deadline()->set_seconds(seconds);
+    return records;
+  };
+  const auto unknown = [](ClusterView* v) { v->load_balancers["lb-01"].connected = false; };
+  const std::string fails =
+      "audit of node-01 ended\nstop AUDIT: audit load-balancers (unknown): lb-01: the agent is not connected\n";
+  return {
+      {"a_longer_one_extends_the_wait", with_gate_deadline(35), unknown, absl::Seconds(54), ""},
+      {"the_extended_wait_ends", with_gate_deadline(35), unknown, absl::Seconds(55), fails},
+      {"a_shorter_one_does_not_shorten_the_wait", with_gate_deadline(5), unknown, absl::Seconds(49), ""},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(AuditWithAGateDeadline, Decides, testing::ValuesIn(CasesWithAGateDeadline()), CaseName);
+
 TEST(Audit, ANodeThatIsAskedAgainGetsMoreTime) {
   const auto time_to_answer = [](const Records& records) {
     const absl::Time now = Noon() + absl::Seconds(22);
