@@ -14,6 +14,7 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/leads_to.h"
+#include "coordinator/plan/describe_resource.h"
 
 namespace jettyfleet {
 namespace {
