@@ -263,6 +263,7 @@ void ApplicationTrafficWatch::Count(const Operation& operation, TrafficInterval 
   CompareNodes(operation, interval, groups,
                {.length = interval.length,
                 .site = groups.site,
+                .serving_nodes = groups.old_nodes.serving + groups.updated_nodes.serving,
                 .has_real_counts = interval.has_real_counts,
                 .has_details = interval.has_details,
                 .has_3xx = interval.has_3xx,
@@ -424,8 +425,7 @@ void ApplicationTrafficWatch::CompareReleases(const Operation& operation, const 
                                               const RequestCounts& evidence, ComparedInterval common) {
   common.node = {.counts = evidence, .requests_at_most = groups.updated_nodes.sum.requests_at_most};
   common.peers = groups.old_nodes.sum.counts;
-  const int serving = groups.updated_nodes.serving + groups.old_nodes.serving;
-  common.least_share = static_cast<double>(groups.updated_nodes.serving) / serving;
+  common.least_share = static_cast<double>(groups.updated_nodes.serving) / common.serving_nodes;
   // Lost sessions gather on the updated nodes, so these statuses can only be added up where no client has a session.
   common.judges_lost_session_statuses = !HasSessions();
   release_->Add(common);

@@ -59,9 +59,13 @@ double SlownessInTests(const TrafficBeforeUpdate& before) {
   return std::max(before.slowness, own.PerRequest() / others.PerRequest());
 }
 
-// Returns what peers like the node would have cost in the past, with an allowance of one standard deviation.
-RequestCounts PeersLikePast(const RequestCounts& past, const NodeTraffic& node) {
-  RequestCounts peers = {.requests = kPeersOfThePast * node.requests_at_most,
+// Returns what peers like the node would have cost in the past, with an allowance of one standard deviation. They
+// get at least an even share of the site's requests, because the node gets that share of the clients without a session,
+// who may cause all of the cost.
+RequestCounts PeersLikePast(const RequestCounts& past, const ComparedInterval& interval) {
+  const NodeTraffic& node = interval.node;
+  const double even_share = interval.site.requests / std::max(1, interval.serving_nodes);
+  RequestCounts peers = {.requests = kPeersOfThePast * std::max(node.requests_at_most, even_share),
                          .bound_requests = kPeersOfThePast * node.counts.bound_requests,
                          .test_requests = kPeersOfThePast * node.counts.test_requests};
   for (const CountedSignal& signal : kCountedSignals) {
@@ -81,6 +85,15 @@ void AddToRecent(const RequestCounts& counts, RequestCounts* recent) {
 
 // Returns 1 if there were no requests, so that nothing counts against the node.
 double ShareOf(double own, double peers) { return own + peers > 0 ? std::clamp(own / (own + peers), 0.0, 1.0) : 1; }
+
+// Returns the node's share of the requests that no session had bound, or 0 if there were none.
+double ShareOfBalanced(const RequestCounts& own, const RequestCounts& peers, int peer_count) {
+  const double own_balanced = own.requests - own.bound_requests;
+  const double all_balanced = own_balanced + peers.requests - peers.bound_requests;
+  if (all_balanced < 1 || peer_count == 0) return 0;
+  // The measured share is too noisy to be believed where it exceeds an even one.
+  return std::min(1.0 / (1 + peer_count), 2 * own_balanced / all_balanced);
+}
 
 const char* NameOfPeers(Peers peers) {
   return peers == Peers::kUpdatedNodes ? "the other updated nodes" : "the nodes with the old release";
@@ -125,8 +138,8 @@ void NodeComparison::Add(ComparedInterval interval) {
   has_details_ = has_details_ && interval.has_details;
   has_3xx_ = has_3xx_ && interval.has_3xx;
 
-  const RequestCounts peers =
-      interval.kind == Peers::kPast ? PeersLikePast(before_.site, interval.node) : interval.peers;
+  if (interval.kind == Peers::kPast) interval.least_share = 1 / (1 + kPeersOfThePast);
+  const RequestCounts peers = interval.kind == Peers::kPast ? PeersLikePast(before_.site, interval) : interval.peers;
   AddToRecent(own, &recent_own_);
   AddToRecent(peers, &recent_peers_);
   recent_own_at_most_ = kWeightOfEarlierIntervals * recent_own_at_most_ + interval.node.requests_at_most;
@@ -147,13 +160,7 @@ double NodeComparison::RealShare(const ComparedInterval& interval, const Request
   const double all_left_out = left_out != nullptr ? own_left_out + recent_peers_.*left_out : 0;
   const double all = recent_own_.requests + recent_peers_.requests - all_left_out;
   double share = all > 0 ? (recent_own_at_most_ - own_left_out) / all : 1;
-  const double own_balanced = recent_own_.requests - recent_own_.bound_requests;
-  const double all_balanced = own_balanced + recent_peers_.requests - recent_peers_.bound_requests;
-  if (all_balanced >= 1 && peers.requests > 0) {
-    const double even_share = interval.peer_count > 0 ? 1.0 / (1 + interval.peer_count) : 0;
-    // The measured share is too noisy to be believed where it exceeds an even one.
-    share = std::max(share, std::min(even_share, 2 * own_balanced / all_balanced));
-  }
+  if (peers.requests > 0) share = std::max(share, ShareOfBalanced(recent_own_, recent_peers_, interval.peer_count));
   return std::clamp(share, interval.least_share, 1.0);
 }
 
@@ -176,7 +183,8 @@ void NodeComparison::AddCountedSignals(const ComparedInterval& interval, const R
                                             .peers = signal.Of(peers),
                                             .site = signal.Of(interval.site),
                                             .share = ShareFor(signal, interval, peers),
-                                            .is_ordinary = interval.is_ordinary};
+                                            .is_ordinary = interval.is_ordinary,
+                                            .are_peers_estimated = interval.kind == Peers::kPast};
     if (signal.ShowsLostSessions()) ExcuseLostSessions(signal, interval, &costs);
     // The requests still count, so that an earlier doubt can end.
     const bool may_be_of_moved_clients =
@@ -225,6 +233,15 @@ void NodeComparison::AddResponseTimes(const ComparedInterval& interval, double r
                                             {own.requests, own.time_ms - own.time_error_ms / 3},
                                             {peers.requests, peers.time_ms + peers.time_error_ms},
                                             real_share * (own.requests + peers.requests)};
+  // Clients without a session may cause nearly all of the site's time, as by uploads. A node that has hardly any others
+  // may therefore take its share of the total, however few its requests are.
+  if (after_.bound_requests < after_.requests / 2) {
+    RequestCounts all_peers = old_nodes_;
+    all_peers.Add(updated_nodes_);
+    const double share = ShareOfBalanced(after_, all_peers, interval.peer_count);
+    times.allowed_requests =
+        std::max(times.allowed_requests, share / (1 - share) * std::max(0.0, peers.bound_requests));
+  }
   if (before_.site.requests >= kFewestRealRequests) {
     times.site_rise_ms = interval.site.time_ms - interval.site.requests * before_.site.time_ms / before_.site.requests;
   }

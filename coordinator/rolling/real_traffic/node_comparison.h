@@ -48,7 +48,10 @@ struct ComparedInterval {
   RequestCounts peers;
   int peer_count = 0;
   double most_open_on_a_peer = 0;
+  // This includes the requests that a draining node still answers.
   RequestCounts site;
+  // So many of the site's nodes take new clients.
+  int serving_nodes = 1;
   // The node is treated as if it had at least this share of the requests to itself and its peers.
   double least_share = 0;
   // These three are as in TrafficInterval.

@@ -108,7 +108,9 @@ void SequentialComparison::AddEvidenceAgainstPast(const Interval& interval) {
 
 void SequentialComparison::AddToFlood(const Interval& interval) {
   const double part = interval.node.cost / std::max(1.0, interval.node.requests);
-  const bool is_flood = rules_.is_urgent && interval.is_ordinary && part >= kFloodPart &&
+  // On a site that usually has errors, only real peers can show that a burst has hit the node alone.
+  const bool may_be_usual_burst = interval.are_peers_estimated && interval.peers.cost > 0;
+  const bool is_flood = rules_.is_urgent && interval.is_ordinary && !may_be_usual_burst && part >= kFloodPart &&
                         part >= kFloodFactor * std::max(past_.PerRequest(), interval.peers.PerRequest()) &&
                         interval.peers.requests >= interval.node.requests / 2;
   flood_intervals_ = is_flood ? flood_intervals_ + 1 : 0;

@@ -51,6 +51,8 @@ class SequentialComparison {
     double inexcusable = 0;
     // If this is false, the interval says nothing about what is usual, and cannot be part of a flood.
     bool is_ordinary = true;
+    // `peers` is what the past leads one to expect, and not what other nodes have got in this interval.
+    bool are_peers_estimated = false;
   };
 
   // `past` is what the entire site's requests cost before the node was changed. It is empty if that is unknown. The

@@ -102,6 +102,10 @@ void ModelSite::UpdateNextNode() {
   run.node = NodeName(node);
   run.step = v1::NODE_STEP_BASELINE;
   RunSeconds(8);
+  run.step = v1::NODE_STEP_DRAIN;
+  nodes_[node].is_draining = true;
+  RunSeconds(setup_.seconds_draining);
+  nodes_[node].is_draining = false;
   run.step = v1::NODE_STEP_LEAVE;
   SetOut(node, true);
   RunSeconds(setup_.seconds_out);
@@ -163,7 +167,7 @@ void ModelSite::Send(Client* client, bool is_probe) {
   if (is_balanced) {
     do {
       client->node = static_cast<int>(balanced_++ % nodes_.size());
-    } while (nodes_[client->node].is_out);
+    } while (nodes_[client->node].is_out || nodes_[client->node].is_draining);
   }
   const Node& node = nodes_[client->node];
   client->restarts_seen = node.restarts;

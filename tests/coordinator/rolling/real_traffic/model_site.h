@@ -65,6 +65,8 @@ struct ModelSetup {
   double bot_seconds = 0;
   // The site has had clients for this long when the rollout begins.
   int seconds_before = 0;
+  // Before it leaves, a node gets only the requests of its own sessions for this long.
+  int seconds_draining = 0;
   // A node is out for this long.
   int seconds_out = 20;
   std::function<ModelResponse(const ModelRequest&)> respond = [](const ModelRequest&) { return ModelResponse(); };
@@ -109,6 +111,7 @@ class ModelSite {
     int requests = 0;
   };
   struct Node {
+    bool is_draining = false;
     bool is_out = false;
     int restarts = 0;
     absl::Time returned_at;

@@ -408,6 +408,47 @@ TEST(RealTrafficWatch, WithoutAnOldNodeThePastIsTheReference) {
               testing::ContainsRegex("node-01 answered .* with 4xx, compared with 0 of [0-9]+ on all nodes before"));
 }
 
+// No session leaves its node, so the first node gets only the clients without one until the second has been drained.
+ModelSetup TwoNodesWhereClientsWithoutSessionGet(ModelResponse response) {
+  return {.nodes = 2,
+          .requests_per_second = 25,
+          .session_requests = 100'000,
+          .bake_seconds = 5,
+          .bot_seconds = 0.33,
+          .seconds_before = 30,
+          .seconds_draining = 30,
+          .seconds_out = 10,
+          .respond = [=](const ModelRequest& request) { return request.is_from_bot ? response : ModelResponse(); }};
+}
+
+TEST(RealTrafficWatch, ANodeIsNotBlamedForGettingAllUploadsWhileTheLastOldNodeDrains) {
+  EXPECT_EQ(CountStoppedRollouts(TwoNodesWhereClientsWithoutSessionGet({.ms = 3000})), 0);
+}
+
+TEST(RealTrafficWatch, ANodeIsNotBlamedForGettingAllUsualErrorsWhileTheLastOldNodeDrains) {
+  EXPECT_EQ(CountStoppedRollouts(TwoNodesWhereClientsWithoutSessionGet({.status = 500})), 0);
+}
+
+TEST(RealTrafficWatch, ANodeThatGetsOnlyItsShareOfTheUploadsIsNotSlow) {
+  ModelSetup setup = TwoNodesWhereClientsWithoutSessionGet({.ms = 3000});
+  setup.requests_per_second = 4;
+  setup.seconds_draining = 0;
+  EXPECT_EQ(CountStoppedRollouts(setup), 0);
+}
+
+TEST(RealTrafficWatch, AReleaseThatFailsOnlyInSessionsIsFoundAfterTheLastDrain) {
+  for (const ModelResponse fault : {ModelResponse{.status = 500}, ModelResponse{.ms = 3000}}) {
+    ModelSetup setup = TwoNodesWhereClientsWithoutSessionGet({});
+    setup.bot_seconds = 0.1;
+    setup.requests_per_second = 4;
+    setup.seconds_out = 30;
+    setup.respond = [fault](const ModelRequest& request) {
+      return request.is_updated && !request.is_from_bot && request.chance < 0.25 ? fault : ModelResponse();
+    };
+    EXPECT_GE(CountStoppedRollouts(setup), kSeeds * 9 / 10) << fault.status;
+  }
+}
+
 TEST(RealTrafficWatch, ASlowReleaseIsFoundUnlessTheBudgetIsOff) {
   const ModelSetup setup = {.bake_seconds = 3, .respond = [](const ModelRequest& request) {
                               return ModelResponse{.ms = request.is_updated ? 150.0 : 20.0};
