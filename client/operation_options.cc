@@ -99,7 +99,8 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
                     "application starts slowly or Pacemaker's stop timeout is longer; 5m if the node may be fenced)",
                     [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
   AddDurationOption(start, "--gate-deadline",
-                    "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout)",
+                    "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout); "
+                    "a longer time also applies to audits",
                     [spec](absl::Duration value) { *spec->mutable_gate_deadline() = ToProto(value); });
   AddDurationOption(start, "--change-timeout",
                     "Maximum time for one change to the cluster, 30s to 3m (default 30s, longer if the DC is slow)",
