@@ -436,6 +436,18 @@ TEST(RealTrafficWatch, ANodeThatGetsOnlyItsShareOfTheUploadsIsNotSlow) {
   EXPECT_EQ(CountStoppedRollouts(setup), 0);
 }
 
+TEST(RealTrafficWatch, AClientWithLongReportsMayMoveBetweenTwoNodes) {
+  ModelSetup setup = {.nodes = 2, .requests_per_second = 30, .bake_seconds = 10, .seconds_draining = 20};
+  // The client asks for a report every three seconds, however many requests its node gets from others.
+  setup.respond = [node = 1, requests = 0](const ModelRequest& request) mutable {
+    if (request.is_updated) node = 0;
+    if (++requests < 90 || request.node != node) return ModelResponse();
+    requests = 0;
+    return ModelResponse{.ms = 3000};
+  };
+  EXPECT_EQ(CountStoppedRollouts(setup), 0);
+}
+
 TEST(RealTrafficWatch, AReleaseThatFailsOnlyInSessionsIsFoundAfterTheLastDrain) {
   for (const ModelResponse fault : {ModelResponse{.status = 500}, ModelResponse{.ms = 3000}}) {
     ModelSetup setup = TwoNodesWhereClientsWithoutSessionGet({});
