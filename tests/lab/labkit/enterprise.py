@@ -33,6 +33,7 @@ STAND_INS: dict[str, tuple[str, list[str], list[str]]] = {
     "sqlite-libs": ("libsqlite3-0", ["libsqlite3.so.0"], []),
     "systemd": ("systemd", [], []),
     "systemd-libs": ("libsystemd0", ["libsystemd.so.0"], []),
+    "tar": ("tar", [], []),
     "tzdata": ("tzdata", [], []),
     "zlib": ("zlib1g", ["libz.so.1"], []),
 }
