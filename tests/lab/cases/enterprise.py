@@ -16,9 +16,11 @@ from labkit.shell import run
 from main_job import passed_on_every_node
 
 DEBIANS_COMMAND = re.compile(r"\b(apt|dpkg|deb-systemd|update-alternatives)\b")
+# These must outlive the package, because the deployed application may be a link to one of them.
+KEPT_RELEASES = "/opt/jetty-base/.jettyfleet"
 # Settings, certificates and the coordinator's state stay, as do logs; the power switch is the lab's.
 STAYS = ["/etc/jettyfleet", "/root/.config/jettyfleet", "/var/lib/jettyfleet-coordinator", "/var/lib/jettyfleet-notify",
-         "/var/lib/jettyfleet-power", "/var/log", "/run/log", "/proc", "/sys"]
+         "/var/lib/jettyfleet-power", "/var/log", "/run/log", "/proc", "/sys", KEPT_RELEASES]
 LEFT = f"""find / {' -o '.join(f"-path {path} -prune" for path in STAYS)} -o -name '*jettyfleet*' -print
 systemctl list-units --all --plain --no-legend 'jettyfleet*'
 """
@@ -200,16 +202,21 @@ def _is_refused(lab: Lab, node: str, words: str) -> None:
 
 
 def test_full_removed_unless_something_is_in_force(lab: Lab) -> None:
+    updated = lab.other_than_dc()
+    go_together(lab, updated)
+    lab.must(updated, "test", "-d", KEPT_RELEASES)
     drill = lab.drill_in_background("--scenario", "standby", "--node", lab.other_than_dc(), "--why", "lab test")
     lab.wait_for_step(drill, "LEAVE")
     _is_refused(lab, lab.dc(), f"jettyfleet abort {drill}")
     check(lab.wait_for_end(drill)["state"] == "OPERATION_STATE_PASSED", "the drill did not pass")
     jettys = {node: lab.must(node, "systemctl", "show", "-P", "InvocationID", "jetty") for node in lab.nodes}
     try:
-        # The agent's package stays while the rule of an earlier test's rollout is there.
+        # The agent's package stays while the rollout's rule is there.
         lab.must(lab.nodes[0], "jettyfleet-agent", "leave", "--release-rules")
         for host in [*lab.load_balancers, *lab.nodes, "ops-01"]:
+            kept = lab.run(host, "find", KEPT_RELEASES).out
             lab.must(host, "rpm", "--erase", *_ours(host))
+            check(lab.run(host, "find", KEPT_RELEASES).out == kept, f"the removal changed the releases on {host}")
             left = lab.run(host, "sh", "-c", LEFT).out.splitlines()
             check(not left, f"left on {host}: {left}")
         check(not lab.leftovers(), str(lab.leftovers()))
