@@ -163,6 +163,13 @@ def _run_what_is_installed(lab: Lab, hosts: list[str]) -> None:
                        lambda: lab.run(host, "sh", "-c", running).out.strip() == f"/usr/bin/{daemon}", 90)
 
 
+def _reinstall(lab: Lab) -> None:
+    """Installs the built packages, and waits for the restart of the daemons, which would disturb the next test."""
+    lab.do("install")
+    _run_what_is_installed(lab, [*lab.nodes, *lab.load_balancers, "ops-01"])
+    lab.assert_whole()
+
+
 def test_full_upgraded_during_a_drill(lab: Lab) -> None:
     hosts = [*lab.nodes, *lab.load_balancers, "ops-01"]
     with _newer_packages(lab):
@@ -174,14 +181,11 @@ def test_full_upgraded_during_a_drill(lab: Lab) -> None:
     check(report["state"] == "OPERATION_STATE_PASSED", str(report))
     check(int(report["traffic"].get("failures", 0)) == 0, f"failed requests: {report['traffic']}")
     _are_newer(lab, hosts)
-    lab.do("install")
+    _reinstall(lab)
 
 
 def test_full_a_patch_night(lab: Lab) -> None:
     with _newer_packages(lab):
-        # Agents whose program an earlier test has installed again start anew, and are away for a moment.
-        _run_what_is_installed(lab, [*lab.nodes, *lab.load_balancers, "ops-01"])
-        lab.assert_whole()
         planned = lab.jettyfleet("rollout", "plan", "--task", "os-update")
         check(planned.code == 0 and planned.out.count("jettyfleet-agent") >= len(lab.nodes), str(planned))
         night = lab.jettyfleet("rollout", "start", "--task", "os-update", "--bake", "1s", "--why", "lab test",
@@ -191,7 +195,7 @@ def test_full_a_patch_night(lab: Lab) -> None:
         _are_newer(lab, lab.nodes)
         again = lab.jettyfleet("rollout", "start", "--task", "os-update", "--why", "lab test", timeout=300)
         check(again.code == 0 and again.out.count("nothing to do") >= len(lab.nodes), str(again))
-    lab.do("install")
+    _reinstall(lab)
 
 
 def _is_refused(lab: Lab, node: str, words: str) -> None:
@@ -224,4 +228,4 @@ def test_full_removed_unless_something_is_in_force(lab: Lab) -> None:
             now = lab.must(node, "systemctl", "show", "-P", "InvocationID", "jetty")
             check(now == invocation, f"Jetty on {node} was started again")
     finally:
-        lab.do("install")
+        _reinstall(lab)
