@@ -228,6 +228,9 @@ void TrafficRun::Send(std::size_t user, absl::Duration due, const std::string& w
   User& sender = *users_[user];
   if (std::exchange(sender.is_to_go, false)) sender.state = VirtualUser();
   if (std::exchange(sender.is_to_reconnect, false)) sender.connection.Close();
+  // The route may be back by the time at which the request's failure is handled.
+  is_cut_off_ = is_cut_off_ && address_.IsCutOff();
+  sender.was_sent_without_route = is_cut_off_;
   const auto deadline = std::chrono::steady_clock::now() + absl::ToChronoNanoseconds(settings_.timeout);
   const std::string cookies = sender.state.cookies.Header(settings_.TargetOf(sender.state.step), absl::Now());
   sender.connection.Send(sender.state.step, cookies, deadline,
@@ -245,8 +248,10 @@ void TrafficRun::OnAnswer(std::size_t user, absl::Duration due, const std::strin
     now = NoteTime();
     stood_still = due < stood_still_until_;
   }
+  if (answer.failure.has_value()) is_cut_off_ = address_.IsCutOff();
   // A host without a network has no clients to speak for.
-  const bool says_nothing = stood_still || (answer.failure.has_value() && address_.IsCutOff());
+  const bool says_nothing =
+      stood_still || (answer.failure.has_value() && (is_cut_off_ || users_[user]->was_sent_without_route));
   VirtualUser& sender = users_[user]->state;
   const bool has_wrong_status = !settings_.requests[sender.step].expected.AcceptsStatus(answer.status);
   const bool is_logged_out = sequence_.Receive(answer, absl::Now(), &sender);

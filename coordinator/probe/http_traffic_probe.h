@@ -126,6 +126,7 @@ class TrafficRun {
     VirtualUser state;
     bool is_to_go = false;  // before the next request: who sends that is somebody else
     bool is_to_reconnect = false;
+    bool was_sent_without_route = false;
   };
 
   // Sending begins once this host has a network, at `latest` at the latest: a coordinator that starts with its host
@@ -156,6 +157,8 @@ class TrafficRun {
   // Longest idle first, so that every user's session is looked at in turn.
   std::deque<std::size_t> idle_;
   bool stopping_ = false;
+  // A request has failed while this host had no route to the address, and no route has been seen since.
+  bool is_cut_off_ = false;
 
   mutable Mutex mutex_;
   TrafficTally tally_ ABSL_GUARDED_BY(mutex_);
