@@ -25,9 +25,6 @@ class OnDrbd(standby.Pair):
         for number, host in enumerate((self.first, self.second), 1):
             self.lab.must(host, "blkdiscard", "--force", "--zeroout", virtual_disks.SPARE_DEVICE)
             device = device.replace(f"192.0.2.{number}", self.disk.address(host))
-        # Pacemaker 2.1.5 counts a start as failed while systemd's job is still queued, which takes seconds on an
-        # emulated machine. By default it would never try that host again.
-        self.type("pcs property set start-failure-is-fatal=false")
         for block in (device.replace("/dev/vdc", virtual_disks.SPARE_DEVICE), state, group):
             self.type(block)
 
@@ -35,7 +32,6 @@ class OnDrbd(standby.Pair):
         check(self.lab.must(self.first, "drbdadm", "role", "coordinator").startswith("Primary"), "it is secondary")
         self.type(state)
         self.type("pcs resource delete coordinator-disk")
-        self.type("pcs property set start-failure-is-fatal=")
 
 
 @on_machines(*MACHINES)
