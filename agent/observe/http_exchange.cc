@@ -331,6 +331,13 @@ void ExchangeOverHttp(asio::io_context& io, asio::ssl::context& tls, const Probe
     if (!may_want_tls) return done(std::move(plain));
     ask_again(&tls, job, plain, [=](HttpResponse by_tls, bool) {
       if (by_tls.fact.tls()) return done(std::move(by_tls));
+      if (by_tls.timed_out && plain.fact.status() == 0) {
+        // A TLS port always refuses plain text, so that error alone would hide that the port is too slow.
+        by_tls.fact = plain.fact;
+        by_tls.fact.set_error(absl::StrCat("no TLS handshake within ", absl::FormatDuration(job.request.timeout),
+                                           "; without TLS, ", plain.fact.error()));
+        return done(std::move(by_tls));
+      }
       if (job.request.proxy_protocol) return done(plain);
       ProbeJob announced = job;
       announced.request.proxy_protocol = true;

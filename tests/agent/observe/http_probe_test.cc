@@ -178,6 +178,15 @@ TEST_F(HttpProbeTest, SilenceIsNoWhenTheTimeIsUp) {
   EXPECT_GE(fact.latency_us(), 140000u);
 }
 
+TEST_F(HttpProbeTest, ATlsPortThatIsTooSlowIsReportedAsATimeout) {
+  // A TLS port answers plain text with an alert. This server then never answers the handshake.
+  const std::string alert = {0x15, 0x03, 0x03, 0x00, 0x02, 0x02, 0x50};
+  const TinyHttpServer server(alert);
+  const v1::HttpFact fact = Get({.port = server.port(), .path = "/", .timeout = absl::Seconds(2)});
+  EXPECT_EQ(fact.healthy(), v1::ANSWER_NO);
+  EXPECT_EQ(fact.error(), "no TLS handshake within 2s; without TLS, reading the response: partial message");
+}
+
 TEST_F(HttpProbeTest, WhatCannotBeAskedIsUnknown) {
   const struct {
     uint32_t port;
