@@ -157,7 +157,11 @@ void ApplicationTrafficWatch::AddReturnedNodes(const Operation& operation) {
 
 TrafficBeforeUpdate ApplicationTrafficWatch::PastOf(const std::string& node) {
   const NodePast& past = past_by_node_[node];
-  TrafficBeforeUpdate before = {.node = past.counts, .node_time = past.time, .site = site_, .slowness = past.slowness};
+  TrafficBeforeUpdate before = {.node = past.counts,
+                                .node_time = past.time,
+                                .site = site_,
+                                .slowness = past.slowness,
+                                .test_slowness = past.test_slowness.Ratio()};
   for (const CountedSignal& signal : kCountedSignals) {
     before.usual[signal.kind] = recent_usual_[signal.kind];
     if (!signal.ShowsLostSessions()) continue;
@@ -372,7 +376,10 @@ void ApplicationTrafficWatch::RememberPast(const TrafficInterval& interval, cons
   for (const auto& [name, node] : interval.nodes) {
     NodePast& past = past_by_node_[name];
     const NodeRole role = RoleOf(name, node);
-    if (role == NodeRole::kOld) past.counts.Add(node.counts);
+    if (role == NodeRole::kOld) {
+      past.counts.Add(node.counts);
+      past.test_slowness.Add(node.counts, groups.old_nodes.sum.counts);
+    }
     if (role != NodeRole::kUpdated) past.time.Add(node.counts, /*nodes=*/1, is_mostly_real && role == NodeRole::kOld);
     if (role != NodeRole::kOut || !interval.has_real_counts) continue;
     is_any_out = true;

@@ -20,6 +20,7 @@
 #include "coordinator/rolling/real_traffic/node_roles.h"
 #include "coordinator/rolling/real_traffic/site_condition.h"
 #include "coordinator/rolling/real_traffic/traffic_meter.h"
+#include "coordinator/rolling/real_traffic/usual_slowness.h"
 #include "proto/operation.pb.h"
 
 namespace jettyfleet {
@@ -55,6 +56,7 @@ class ApplicationTrafficWatch {
     MeanResponseTime time;
     PerSignal<LostSessionRate> lost_sessions;
     double slowness = 1;
+    UsualSlowness test_slowness;
   };
   // Holds the sum of several nodes in one interval.
   struct NodeGroup {

@@ -52,11 +52,14 @@ double EarlierRatio(const CountedSignal& signal, const TrafficBeforeUpdate& befo
   return std::max(1.0, own_at_least.PerRequest() / others_at_most.PerRequest());
 }
 
+// Returns the larger of the node's usual and its mean slowness, because a node may also be slow in bursts.
 double SlownessInTests(const TrafficBeforeUpdate& before) {
+  // HAProxy's averages are the second choice, since they may be those of an earlier release or of other clients.
+  const double usual = before.test_slowness.value_or(before.slowness);
   const RequestCost own = {before.node.test_answers, before.node.test_time_ms};
   const RequestCost others = {before.site.test_answers - own.requests, before.site.test_time_ms - own.cost};
-  if (std::min(own.requests, others.requests) < kFewestTimedAnswers || others.cost <= 0) return before.slowness;
-  return std::max(before.slowness, own.PerRequest() / others.PerRequest());
+  if (std::min(own.requests, others.requests) < kFewestTimedAnswers || others.cost <= 0) return usual;
+  return std::max(usual, own.PerRequest() / others.PerRequest());
 }
 
 // Returns what peers like the node would have cost in the past, with an allowance of one standard deviation. They

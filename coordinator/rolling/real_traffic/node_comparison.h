@@ -33,6 +33,8 @@ struct TrafficBeforeUpdate {
   PerSignal<ExpectedLosses> lost_sessions = {};
   // The node's response time was this many times that of the others when the operation began. It is at least 1.
   double slowness = 1;
+  // This is the same for test requests, if there were enough of them.
+  std::optional<double> test_slowness;
   // The node had returned before the coordinator's restart, which lost all counts.
   bool is_lost = false;
 };

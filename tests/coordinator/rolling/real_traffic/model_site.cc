@@ -180,7 +180,9 @@ void ModelSite::Send(Client* client, bool is_probe) {
                                 .is_from_bot = client->is_bot,
                                 .earlier_requests = client->requests++,
                                 .chance = Random()};
-  const ModelResponse response = is_probe ? ModelResponse{.ms = 2} : setup_.respond(request);
+  const ModelResponse response =
+      is_probe ? ModelResponse{.ms = setup_.test_ms ? setup_.test_ms(request) : 2} : setup_.respond(request);
+  client->last_ms = response.ms;
   const bool is_slow = response.ms >= 1000;
   failed += request.is_updated && !client->is_bot && (response.status >= 300 || response.hangs || is_slow);
   const int balancer = is_probe ? 0 : static_cast<int>(generator_() % setup_.balancers);
@@ -230,6 +232,10 @@ void ModelSite::SendProbeRequests(int count) {
     Send(&probe_users_[user], /*is_probe=*/true);
     traffic.users[user].cookies = absl::StrCat("JSESSIONID=abc; SERVER=s-", NodeName(probe_users_[user].node));
     ++traffic.users[user].requests;
+    if (setup_.test_ms && !are_all_down_) {
+      ++traffic.users[user].answers;
+      traffic.users[user].response_time += absl::Milliseconds(probe_users_[user].last_ms);
+    }
     traffic.windows[""].set_requests(probe_requests_);
     traffic.users[user].failures += are_all_down_;
     traffic.windows[""].set_failures(traffic.windows[""].failures() + are_all_down_);

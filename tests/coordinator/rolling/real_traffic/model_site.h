@@ -70,6 +70,8 @@ struct ModelSetup {
   // A node is out for this long.
   int seconds_out = 20;
   std::function<ModelResponse(const ModelRequest&)> respond = [](const ModelRequest&) { return ModelResponse(); };
+  // If this is set, it returns the response time of a test request, and the probe reports these times.
+  std::function<double(const ModelRequest&)> test_ms;
 };
 
 // Prints what the watch waits for, or nothing, for the messages of tests.
@@ -109,6 +111,7 @@ class ModelSite {
     bool is_stale = false;
     bool is_bot = false;
     int requests = 0;
+    double last_ms = 0;
   };
   struct Node {
     bool is_draining = false;

@@ -448,7 +448,7 @@ TEST(RealTrafficWatch, AClientWithLongReportsMayMoveBetweenTwoNodes) {
   EXPECT_EQ(CountStoppedRollouts(setup), 0);
 }
 
-TEST(RealTrafficWatch, AReleaseThatFailsOnlyInSessionsIsFoundAfterTheLastDrain) {
+TEST(RealTrafficWatch, AReleaseThatFailsOnlyInSessionsIsFoundOnTwoNodes) {
   for (const ModelResponse fault : {ModelResponse{.status = 500}, ModelResponse{.ms = 3000}}) {
     ModelSetup setup = TwoNodesWhereClientsWithoutSessionGet({});
     setup.bot_seconds = 0.1;
@@ -502,6 +502,39 @@ TEST(RealTrafficWatch, ANodeThatWasAlwaysSlowerIsNotWorse) {
                                         return ModelResponse{.ms = request.node == 0 ? 600.0 : 100.0};
                                       }}),
             0);
+}
+
+TEST(RealTrafficWatch, OutdatedAveragesDoNotExcuseSlowTestResponses) {
+  const auto doubles = [](const ModelRequest& request) {
+    return (request.is_updated ? 120 : 60) + 20 * request.chance;
+  };
+  ModelSetup setup = {.bake_seconds = 10, .seconds_before = 200, .test_ms = doubles};
+  // The first node got the previous release first. The other nodes' averages are still those of a faster one before it.
+  setup.respond = [doubles,
+                   earlier = setup.seconds_before * setup.requests_per_second](const ModelRequest& request) mutable {
+    return ModelResponse{.ms = --earlier >= 0 && request.node > 0 ? 5 : doubles(request)};
+  };
+  for (setup.seed = 1; setup.seed <= kSeeds; ++setup.seed) {
+    ModelSite site(setup);
+    site.RollOut();
+    ASSERT_THAT(site.Problem(), HasSubstr("node-01 took")) << "seed " << setup.seed;
+    EXPECT_EQ(site.operation.visits.size(), 1) << "seed " << setup.seed;
+  }
+}
+
+TEST(RealTrafficWatch, APauseOfItsPeersDoesNotHideThatANodeWasAlwaysSlower) {
+  for (const int slow_node : {0, 1}) {
+    const auto usual_ms = [slow_node](const ModelRequest& request) {
+      return (request.node == slow_node ? 100 : 30) * (0.5 + request.chance);
+    };
+    ModelSetup setup = {.nodes = 2, .bake_seconds = 10, .seconds_before = 60, .seconds_out = 5};
+    setup.respond = [usual_ms](const ModelRequest& request) { return ModelResponse{.ms = usual_ms(request)}; };
+    // The other node collects garbage in the fifth second of the rollout.
+    setup.test_ms = [usual_ms, slow_node, sent = 0](const ModelRequest& request) mutable {
+      return sent++ / 50 == 4 && request.node != slow_node ? 900 : usual_ms(request);
+    };
+    EXPECT_EQ(CountStoppedRollouts(setup), 0) << "node " << slow_node;
+  }
 }
 
 TEST(RealTrafficWatch, OnlyTheFirstNodeIsWatchedForEnoughRequests) {
