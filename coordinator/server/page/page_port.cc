@@ -44,8 +44,9 @@ absl::StatusOr<std::unique_ptr<PagePort>> PagePort::Open(const PageSettings& set
   absl::Status problem;
   const auto start = [&](const TlsMaterial* shown) {
     auto server = HttpServer::Start(settings.listen, shown, handler, HttpCallers::kAnyone);
-    if (server.ok()) port->server_ = *std::move(server);
-    return server.status();
+    if (!server.ok()) return server.status();
+    port->server_ = *std::move(server);
+    return absl::OkStatus();
   };
   if (plain) {
     problem = start(nullptr);
