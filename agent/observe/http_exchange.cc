@@ -129,7 +129,8 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     MakeParser();
   }
 
-  void Begin() {
+  // `time_left` is less than the request's timeout after an attempt with another protocol.
+  void Begin(absl::Duration time_left) {
     if (!IsTarget(described_.target) || request_.port > 65535) {
       return GiveUp(absl::StrCat("cannot send a request with port ", request_.port, " and a path of ",
                                  described_.target.size(),
@@ -138,7 +139,7 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
     if (!std::all_of(described_.method.begin(), described_.method.end(), absl::ascii_isupper)) {
       return GiveUp("the method must be an uppercase word, such as POST");
     }
-    stream_.connection().expires_after(absl::ToChronoMilliseconds(request_.timeout));
+    stream_.connection().expires_after(absl::ToChronoMilliseconds(time_left));
     stream_.connection().async_connect(
         endpoints_, [self = shared_from_this()](const beast::error_code& error, const tcp::endpoint& endpoint) {
           if (error) return self->Fail("connecting", error);
@@ -314,26 +315,30 @@ class Exchange : public std::enable_shared_from_this<Exchange> {
 void ExchangeOverHttp(asio::io_context& io, asio::ssl::context& tls, const ProbeJob& job,
                       const ExchangeOptions& options, const std::function<void(HttpResponse)>& done) {
   const absl::Time end = absl::Now() + job.request.timeout;
-  const auto ask = [&io, options](asio::ssl::context* by, ProbeJob what, Exchange::Done then) {
-    std::make_shared<Exchange>(io, by, std::move(what), options.max_body_bytes, std::move(then))->Begin();
+  const auto ask = [&io, options](asio::ssl::context* by, ProbeJob what, absl::Duration time_left,
+                                  Exchange::Done then) {
+    std::make_shared<Exchange>(io, by, std::move(what), options.max_body_bytes, std::move(then))->Begin(time_left);
   };
   // In the time that is left; where there is none, `before` is the answer.
   const auto ask_again = [ask, end, done](asio::ssl::context* by, ProbeJob what, HttpResponse before,
                                           Exchange::Done then) {
-    what.request.timeout = end - absl::Now();
-    if (what.request.timeout < absl::Milliseconds(1)) return done(std::move(before));
-    ask(by, std::move(what), std::move(then));
+    const absl::Duration time_left = end - absl::Now();
+    if (time_left < absl::Milliseconds(1)) return done(std::move(before));
+    ask(by, std::move(what), time_left, std::move(then));
   };
   if (job.request.tls || !options.detect_protocol) {
-    return ask(job.request.tls ? &tls : nullptr, job, [done](HttpResponse only, bool) { done(std::move(only)); });
+    return ask(job.request.tls ? &tls : nullptr, job, job.request.timeout,
+               [done](HttpResponse only, bool) { done(std::move(only)); });
   }
-  ask(nullptr, job, [=, &tls](HttpResponse plain, bool may_want_tls) {
+  ask(nullptr, job, job.request.timeout, [=, &tls](HttpResponse plain, bool may_want_tls) {
     if (!may_want_tls) return done(std::move(plain));
     ask_again(&tls, job, plain, [=](HttpResponse by_tls, bool) {
       if (by_tls.fact.tls()) return done(std::move(by_tls));
       if (by_tls.timed_out && plain.fact.status() == 0) {
         // A TLS port always refuses plain text, so that error alone would hide that the port is too slow.
+        const uint32_t latency_us = plain.fact.latency_us() + by_tls.fact.latency_us();
         by_tls.fact = plain.fact;
+        by_tls.fact.set_latency_us(latency_us);
         by_tls.fact.set_error(absl::StrCat("no TLS handshake within ", absl::FormatDuration(job.request.timeout),
                                            "; without TLS, ", plain.fact.error()));
         return done(std::move(by_tls));

@@ -185,6 +185,7 @@ TEST_F(HttpProbeTest, ATlsPortThatIsTooSlowIsReportedAsATimeout) {
   const v1::HttpFact fact = Get({.port = server.port(), .path = "/", .timeout = absl::Seconds(2)});
   EXPECT_EQ(fact.healthy(), v1::ANSWER_NO);
   EXPECT_EQ(fact.error(), "no TLS handshake within 2s; without TLS, reading the response: partial message");
+  EXPECT_GE(fact.latency_us(), 1000000u);
 }
 
 TEST_F(HttpProbeTest, WhatCannotBeAskedIsUnknown) {
