@@ -29,6 +29,13 @@ std::string AnyHolder(const SimSetup& setup, Chance* chance) {
   return absl::StrCat("node-0", 1 + chance->Below(setup.clone_max));
 }
 
+bool IsRolloutOfGoodRelease(const SimSetup& setup) {
+  return setup.scenario == v1::SCENARIO_ROLLOUT && setup.rollout == SimSetup::Rollout::kForward &&
+         !setup.archive_is_bad && !setup.archive_is_faulty && setup.sick.empty() &&
+         !setup.clients.release_lacks_pages && setup.unit_lives == absl::InfiniteDuration() &&
+         !setup.change.has_value();
+}
+
 void AddCheckPort(Chance* chance, SimSetup* setup) {
   // A balancer that checks rarely may check very rarely: a description can give it up to 5 minutes to notice.
   if (setup->check_interval > absl::Seconds(1) && chance->Percent(25)) setup->check_interval *= 5;
@@ -174,16 +181,19 @@ void AddFeatures(const FeatureSet& features, Chance* chance, SimSetup* setup) {
 }
 
 void AddDatabaseEvents(Chance* chance, SimSetup* setup) {
-  const bool is_good_release = setup->scenario == v1::SCENARIO_ROLLOUT &&
-                               setup->rollout == SimSetup::Rollout::kForward && !setup->archive_is_bad &&
-                               !setup->archive_is_faulty && setup->sick.empty() &&
-                               !setup->clients.release_lacks_pages && setup->unit_lives == absl::InfiniteDuration();
-  if (!is_good_release || setup->change.has_value()) return;
+  if (!IsRolloutOfGoodRelease(*setup)) return;
   if (chance->Percent(20)) setup->migration_time = chance->Between(absl::Seconds(30), absl::Minutes(3));
   if (!chance->Percent(30)) return;
   setup->outage_after = chance->Between(absl::Seconds(5), absl::Seconds(90));
   setup->outage_lasts = chance->Between(absl::Seconds(1), absl::Seconds(12));
   setup->start_needs_database = chance->Percent(50);
+}
+
+void AddSlowHealthCheck(Chance* chance, SimSetup* setup) {
+  if (!IsRolloutOfGoodRelease(*setup) || !chance->Percent(30)) return;
+  setup->slow_health_checks = {.node = AnyHolder(*setup, chance),
+                               .after = chance->Between(absl::Seconds(5), absl::Seconds(90)),
+                               .last = chance->Between(absl::Milliseconds(100), absl::Seconds(2))};
 }
 
 FeatureSet FeaturesExercised(SimWorld* world) {

@@ -53,6 +53,9 @@ void AddFeatures(const FeatureSet& features, Chance* chance, SimSetup* setup);
 // Gives some rollouts of a good release a migration at its first start, or a short outage of the database.
 void AddDatabaseEvents(Chance* chance, SimSetup* setup);
 
+// Lets one health check time out in some rollouts of a good release.
+void AddSlowHealthCheck(Chance* chance, SimSetup* setup);
+
 // Returns the features that had an effect in a finished run. Being drawn is not enough: the second balancer must have
 // been commanded, the virtual IP must have moved, the alert must have fired during the operation, and so on.
 FeatureSet FeaturesExercised(SimWorld* world);

@@ -69,6 +69,7 @@ class SimCluster {
     absl::Duration monitored;  // how far its monitor is off the cluster's start
     bool port = false;
     bool http = false;
+    bool health_check_times_out = false;
     absl::Time next_at;       // from then on its page says that the next node may leave
     uint64_t generation = 0;  // of the unit's last change, so that older timers do nothing
     std::map<std::string, v1::CibEntryFact> cib;
@@ -138,6 +139,10 @@ class SimCluster {
   void SetDatabaseAway(bool is_away) {
     is_database_away = is_away;
     for (const auto& [name, node] : nodes_) Changed(name);
+  }
+  void SetHealthCheckTimesOut(const std::string& name, bool times_out) {
+    nodes_.at(name).health_check_times_out = times_out;
+    Changed(name);
   }
   // Returns true if Jetty accepts requests on the node, whatever it answers.
   bool Listens(const std::string& name) const {

@@ -242,8 +242,9 @@ v1::PortFact SimCluster::ReadPort(const std::string& name) const {
 v1::HttpFact SimCluster::ReadHttp(const std::string& name) const {
   v1::HttpFact fact;
   fact.set_resource(kSimResource);
-  fact.set_healthy(Succeeds(name) ? v1::ANSWER_YES : v1::ANSWER_NO);
-  if (Listens(name)) fact.set_status(Succeeds(name) ? 200 : 503);
+  const bool is_in_time = !nodes_.at(name).health_check_times_out;
+  fact.set_healthy(is_in_time && Succeeds(name) ? v1::ANSWER_YES : v1::ANSWER_NO);
+  if (is_in_time && Listens(name)) fact.set_status(Succeeds(name) ? 200 : 503);
   return fact;
 }
 

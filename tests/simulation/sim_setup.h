@@ -122,6 +122,13 @@ struct SimSetup {
   absl::Duration outage_lasts;
   // An instance that starts during that outage stays broken until it is started again.
   bool start_needs_database = false;
+  // The health checks of this node's agent time out for a while, although the node serves its clients.
+  struct SlowHealthChecks {
+    std::string node;
+    absl::Duration after;
+    absl::Duration last;
+  };
+  std::optional<SlowHealthChecks> slow_health_checks;
   // Every HAProxy has these real clients.
   ClientsSetup clients;
   // This is the operation's budget for cut connections.

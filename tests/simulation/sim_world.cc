@@ -540,6 +540,13 @@ void SimWorld::PlanDatabaseOutage() {
   events_.After(setup_.outage_after + setup_.outage_lasts, [this] { cluster_.SetDatabaseAway(false); });
 }
 
+void SimWorld::PlanSlowHealthChecks() {
+  if (!setup_.slow_health_checks.has_value()) return;
+  const SimSetup::SlowHealthChecks slow = *setup_.slow_health_checks;
+  events_.After(slow.after, [this, slow] { cluster_.SetHealthCheckTimesOut(slow.node, true); });
+  events_.After(slow.after + slow.last, [this, slow] { cluster_.SetHealthCheckTimesOut(slow.node, false); });
+}
+
 void SimWorld::PlanSiteData() {
   if (setup_.site_data_node.empty()) return;
   events_.After(setup_.site_data_after, [this] {
@@ -714,6 +721,7 @@ void SimWorld::RunFor(absl::Duration duration) {
 void SimWorld::Run() {
   PlanAlert();
   PlanDatabaseOutage();
+  PlanSlowHealthChecks();
   PlanSiteData();
   setup_.change.has_value() ? RunChange() : RunOperation();
   if (setup_.rollout == SimSetup::Rollout::kNodeOut) PlanNodeBack(setup_.targets.front(), setup_.node_back_after);

@@ -101,6 +101,7 @@ class SimWorld {
   void AddAddress();
   void PlanAlert();
   void PlanDatabaseOutage();
+  void PlanSlowHealthChecks();
   void PlanSiteData();
   void SetAlert(const std::string& firing);
   // The operator runs `node back` after `delay`, and again until the node's agent is connected.

@@ -335,6 +335,7 @@ SimSetup SetupOf(uint64_t seed) {
   const int nodes = 3 + chance.Below(3);
   SimSetup setup = Draw(seed, nodes, v1::SCENARIO_UNSPECIFIED, &chance);
   AddDatabaseEvents(&chance, &setup);
+  AddSlowHealthCheck(&chance, &setup);
   return setup;
 }
 

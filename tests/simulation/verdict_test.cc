@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/strip.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/simulation/checker.h"
@@ -26,6 +27,7 @@ struct RolloutRun {
   std::vector<v1::OperationEnded> ends;
   std::vector<std::string> evicted;
   absl::Duration length;
+  absl::Duration stopped_after;
 };
 
 RolloutRun RunRolloutOn(SimSetup setup) {
@@ -40,6 +42,7 @@ RolloutRun RunRolloutOn(SimSetup setup) {
   for (const HistoryEvent& event : world.history().events()) {
     if (event.kind != HistoryEvent::kDurable) continue;
     run.length = event.at - SimWorld::Start();
+    if (event.record.has_stop_requested() && run.ends.empty()) run.stopped_after = run.length;
     if (event.record.has_operation_ended()) run.ends.push_back(event.record.operation_ended());
     const v1::ActionIssued& issued = event.record.action_issued();
     if (issued.action().has_evict_node()) run.evicted.push_back(issued.node());
@@ -56,6 +59,28 @@ TEST(Verdict, AShortOutageAtAnyTimeOnlyDelaysTheRollout) {
       EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << after << ": " << run.ends[0].reason();
     }
   }
+}
+
+TEST(Verdict, OneSlowHealthCheckAtAnyTimeDoesNotStopARolloutWithoutSpareCapacity) {
+  for (const char* const node : {"node-01", "node-03"}) {
+    for (absl::Duration after = absl::Seconds(4); after < absl::Seconds(70); after += absl::Milliseconds(900)) {
+      const RolloutRun run = RunRolloutOn({.min_serving = 2, .slow_health_checks = {{node, after, absl::Seconds(2)}}});
+      EXPECT_EQ(run.ends.at(0).state(), v1::OPERATION_STATE_PASSED) << after << ": " << run.ends[0].reason();
+    }
+  }
+}
+
+TEST(Verdict, APeerWhoseHealthChecksKeepTimingOutStopsTheRolloutWithinSeconds) {
+  int stopped = 0;
+  for (absl::Duration after = absl::Seconds(4); after < absl::Seconds(30); after += absl::Seconds(1)) {
+    const RolloutRun run =
+        RunRolloutOn({.min_serving = 2, .slow_health_checks = {{"node-03", after, absl::Minutes(10)}}});
+    EXPECT_NE(run.ends.at(0).state(), v1::OPERATION_STATE_PASSED) << after;
+    if (!absl::StrContains(run.ends[0].reason(), "min_serving is 2; the health check fails on node-03")) continue;
+    ++stopped;
+    EXPECT_LT(run.stopped_after - after, absl::Seconds(5)) << after;
+  }
+  EXPECT_GT(stopped, 0);
 }
 
 TEST(Verdict, AShortOutageDoesNotUseUpTheTimeOfReadyForNext) {

@@ -13,6 +13,13 @@ PAGE = '<%@ page session="{session}" contentType="text/plain" trimDirectiveWhite
 HEALTH = PAGE.format(session="false") + "at=<%= request.getLocalAddr() %> version={version}\n"
 SLEEPS = "<%! public void jspInit() {{ try {{ Thread.sleep({seconds}000L); }} catch (Exception error) {{}} }} %>"
 WARMS_UP = "<%! int cold = {requests}; %><% Thread.sleep(Math.max(0, cold--)); %>"
+# Only the agent's requests come from the node itself.
+SLOW_HEALTH_CHECKS = """<%! final long began = System.currentTimeMillis(); volatile long next = began + 5000; %><%
+long now = System.currentTimeMillis();
+if (now > next && now < began + 60000 && request.getRemoteAddr().equals(request.getLocalAddr())) {
+  next = now + 7000;
+  Thread.sleep(2500);
+} %>"""
 AT_START = """<servlet><servlet-name>first</servlet-name><jsp-file>/first.jsp</jsp-file>
 <load-on-startup>1</load-on-startup></servlet>"""
 CONNECTS = f'new java.net.Socket("ops-01", {DATABASE_PORT}).close();'
@@ -27,6 +34,8 @@ CONFIDENTIAL = """<security-constraint><web-resource-collection><web-resource-na
 def release(application: Application, version: str) -> bytes:
     files = _files(wars.counter(version, application.page_ms))
     files["health.jsp"] = HEALTH.format(version=version).encode()
+    if application.slow_health_checks and not version.startswith("1."):
+        files["health.jsp"] += SLOW_HEALTH_CHECKS.encode()
     if application.login:
         files["index.jsp"] = (
             PAGE.format(session="true") + f'<% response.sendRedirect("{application.login}"); %>'

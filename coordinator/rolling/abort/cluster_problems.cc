@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/peers.h"
@@ -78,12 +79,18 @@ std::string DescribeUnexpectedResourceFailure(const Operation& operation, const 
   return "";
 }
 
-// Counts the application's instances on nodes other than `except` that are not known to be down. An instance is down if
-// its health check fails, or if neither the DC nor its own node reports it. The DC alone is not believed, because a
-// newly elected one does not know at first what runs where.
-int CountPeersNotKnownDown(const ClusterView& view, const Application& application, const std::string& except) {
-  const Peers peers = CountPeers(view, *application.resource, {.except = {except}});
+// Counts the peers that are not known to be down. An instance is down if its health check fails, or if neither the DC
+// nor its own node reports it. The DC alone is not believed, because a newly elected one does not know at first what
+// runs where.
+int CountPeersNotKnownDown(const Peers& peers) {
   return static_cast<int>(peers.serving.size() + peers.unknown.size() + peers.unrouted.size());
+}
+
+// Returns a clause that names the peers whose health check fails, or "" if there are none.
+std::string NameUnhealthyPeers(const Peers& peers) {
+  std::set<std::string> nodes = peers.failing;
+  nodes.insert(peers.broken.begin(), peers.broken.end());
+  return nodes.empty() ? "" : absl::StrCat("; the health check fails on ", absl::StrJoin(nodes, ", "));
 }
 
 }  // namespace
@@ -126,13 +133,15 @@ std::string RepairedNodeProblem(const Operation& operation, const ClusterView& v
 std::string CapacityProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {
   if (DcView(view) == nullptr) return "";
   for (const Application& application : ApplicationsOn(operation, view, run)) {
-    const int peers = CountPeersNotKnownDown(view, application, run.node);
-    if (peers >= application.min_serving) continue;
+    const Peers peers = CountPeers(view, *application.resource, {.except = {run.node}});
+    const int serving = CountPeersNotKnownDown(peers);
+    if (serving >= application.min_serving) continue;
     if (application.is_own) {
-      return absl::StrCat("only ", peers, " other instances are serving, but min_serving is ", application.min_serving);
+      return absl::StrCat("only ", serving, " other instances are serving, but min_serving is ",
+                          application.min_serving, NameUnhealthyPeers(peers));
     }
-    return absl::StrCat("only ", peers, " other instances of ", application.resource->name(),
-                        " are serving, but its min_serving is ", application.min_serving);
+    return absl::StrCat("only ", serving, " other instances of ", application.resource->name(),
+                        " are serving, but its min_serving is ", application.min_serving, NameUnhealthyPeers(peers));
   }
   return "";
 }

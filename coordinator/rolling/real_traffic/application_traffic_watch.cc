@@ -32,8 +32,8 @@ constexpr double kRequestsThatShowBrokenNode = 10;
 constexpr double kWeightOfEarlierUsual = 0.97;
 // If nearly all test requests fail, it cannot be the fault of some nodes.
 constexpr double kNearlyAll = 0.9;
-// The nodes notice the failure of a shared service, or its recovery, within the first of these times. A node waits for
-// at most the second one while it is out.
+// The nodes notice the failure of a shared service, or its recovery, within the first of these times, which also lets
+// an agent repeat a health check that has timed out. A node waits for at most the second one while it is out.
 constexpr absl::Duration kTimeForAllNodesToNotice = absl::Seconds(3);
 constexpr absl::Duration kLongestOutageWhileOut = absl::Seconds(30);
 
@@ -195,6 +195,7 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
   int old_nodes = 0;
   bool does_old_node_fail = false;
   bool do_all_failing_answer = true;
+  bool do_all_failing_listen = true;
   bool is_out_node_healthy = false;
   for (const auto& [node, role] : roles_) {
     const v1::HttpFact* const failed = FailedHealthCheck(view, *resource, node);
@@ -209,6 +210,7 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
     failing.push_back(node);
     does_old_node_fail = does_old_node_fail || role == NodeRole::kOld;
     do_all_failing_answer = do_all_failing_answer && failed->status() != 0;
+    do_all_failing_listen = do_all_failing_listen && PortsBound(view.nodes.at(node), *resource) == v1::ANSWER_YES;
   }
   const bool do_references_fail = old_nodes > 0 ? does_old_node_fail : std::ssize(failing) == in_rotation;
   const bool is_majority = do_references_fail && std::ssize(failing) * 2 > in_rotation;
@@ -221,10 +223,12 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
                          do_references_fail || site_condition_.problem().has_value(), now);
   }
 
-  const bool do_pages_fail = !failing.empty() && do_all_failing_answer;
+  const bool do_pages_fail = !failing.empty() && (do_all_failing_answer || do_all_failing_listen);
   health_pages_fail_since_ = do_pages_fail ? std::min(health_pages_fail_since_, now) : absl::InfiniteFuture();
-  // A node that is out and still healthy may be the last server, and has to return at once.
-  if (site_condition_.problem().has_value() && !is_out_node_healthy) all_nodes_failed_at_ = now;
+  // A node that is out and still healthy may be the last server, and has to return at once. So has one whose peers
+  // do not respond, because its clients may have overloaded them.
+  if (site_condition_.problem().has_value() && do_all_failing_answer && !is_out_node_healthy)
+    all_nodes_failed_at_ = now;
   const absl::Time noticed_by = std::max(health_pages_fail_since_, all_nodes_failed_at_) + kTimeForAllNodesToNotice;
   failing_peers_excused_until_ =
       do_pages_fail ? std::min(noticed_by, health_pages_fail_since_ + kLongestOutageWhileOut) : absl::InfinitePast();

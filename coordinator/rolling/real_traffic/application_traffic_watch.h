@@ -114,7 +114,7 @@ class ApplicationTrafficWatch {
   SiteCondition site_condition_;
   absl::Time starting_node_had_clients_at_ = absl::InfinitePast();
   AbsenceCostCounter absence_cost_;
-  // Some node in rotation has reported an error on its health page since this time.
+  // The health page of some node in rotation has reported an error or timed out since this time.
   absl::Time health_pages_fail_since_ = absl::InfiniteFuture();
   // This is when the site last had a problem that the nodes out of rotation had too.
   absl::Time all_nodes_failed_at_ = absl::InfinitePast();

@@ -29,6 +29,18 @@ def warms_up(site: Site) -> None:
     site.application.cold_requests = 150
 
 
+@trait(
+    only_for=("rollout",),
+    not_with=dict.fromkeys(
+        ("two-nodes-and-a-vote", "standby-left-over", "node-health-is-red"), "only two nodes serve there"
+    ),
+)
+def some_health_checks_time_out(site: Site) -> None:
+    """In a new release's first minute, one health check every 7 s takes 2.5 s. `min_serving` leaves no margin."""
+    site.application.slow_health_checks = True
+    site.of_resource.append("min_serving: 2")
+
+
 @trait()
 def pages_take_a_while(site: Site) -> None:
     """Every page takes 300 ms."""

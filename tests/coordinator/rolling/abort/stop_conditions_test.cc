@@ -158,7 +158,9 @@ std::vector<DecideCase> CasesInAStoppedDrill() {
            v->nodes[node].report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
          }
        },
-       kNow, "stop CLUSTER: only 0 other instances are serving, but min_serving is 1\n"},
+       kNow,
+       "stop CLUSTER: only 0 other instances are serving, but min_serving is 1; the health check fails on node-02, "
+       "node-03\n"},
       {"a_new_dc_does_not_know_yet_what_runs_where", leaving,
        [](ClusterView* v) {
          Leave(v);
