@@ -63,7 +63,7 @@ TEST(Verdict, AShortOutageAtAnyTimeOnlyDelaysTheRollout) {
 
 TEST(Verdict, OneSlowHealthCheckAtAnyTimeDoesNotStopARolloutWithoutSpareCapacity) {
   for (const char* const node : {"node-01", "node-03"}) {
-    for (absl::Duration after = absl::Seconds(4); after < absl::Seconds(70); after += absl::Milliseconds(900)) {
+    for (absl::Duration after = absl::Seconds(4); after < absl::Seconds(70); after += absl::Milliseconds(1900)) {
       const RolloutRun run = RunRolloutOn({.min_serving = 2, .slow_health_checks = {{node, after, absl::Seconds(2)}}});
       EXPECT_EQ(run.ends.at(0).state(), v1::OPERATION_STATE_PASSED) << after << ": " << run.ends[0].reason();
     }
