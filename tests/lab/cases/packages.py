@@ -162,6 +162,16 @@ def _install_packages(lab, host):
     return done.out + done.err
 
 
+def _replace_version_0_1(lab):
+    """Restores the lab's usual installation. Every host got all programs, so some belong to none of its packages."""
+    for host in [*lab.load_balancers, *lab.nodes, "ops-01"]:
+        lab.run(host, "sh", "-c",
+                f"rm -rf {HERE}; apt-get purge -y {' '.join(_ours(host))} && rm -f /usr/bin/jettyfleet*")
+    lab.must("ops-01", "rm", "-rf", "/root/.config/jettyfleet")
+    lab.do("install")
+    _apply(lab)
+
+
 def test_full_hosts_of_version_0_1_are_upgraded_during_a_drill(lab):
     own = lab.nodes[0]
     copied = "/etc/systemd/system/jettyfleet-agent.service"
@@ -184,8 +194,22 @@ def test_full_hosts_of_version_0_1_are_upgraded_during_a_drill(lab):
         check(lab.jettyfleet("drill", "show", drill).code == 0, "its drill is forgotten")
     finally:
         lab.run(own, "sh", "-c", f"rm -f {copied}; systemctl daemon-reload")
-        for host in [*lab.load_balancers, *lab.nodes, "ops-01"]:
-            lab.run(host, "sh", "-c", f"rm -rf {HERE}; apt-get purge -y {' '.join(_ours(host))}")
-        lab.must("ops-01", "rm", "-rf", "/root/.config/jettyfleet")
-        lab.do("install")
-        _apply(lab)
+        _replace_version_0_1(lab)
+
+
+def test_full_removing_the_agent_ends_its_pending_restart_after_an_upgrade_from_0_1(lab):
+    host = lab.load_balancers[0]
+    pending = ("systemctl", "list-units", "--all", "--plain", "--no-legend", "jettyfleet-agent-upgrade.service")
+    try:
+        _copied_as_by_version_0_1(lab)
+        drained = lab.jettyfleet("route", "drain", lab.nodes[0], "--why", "lab test")
+        check(drained.code == 0, str(drained))
+        _install_packages(lab, host)
+        lab.wait_until("the restart to wait for the drain", lambda: "auto-restart" in lab.must(host, *pending), 20)
+        lab.must(host, "apt-get", "purge", "-y", "jettyfleet-agent")
+        left = lab.must(host, *pending)
+        check(not left, f"left on {host}: {left}")
+    finally:
+        for one in [*lab.load_balancers, *lab.nodes, "ops-01"]:
+            _install_packages(lab, one)
+        _replace_version_0_1(lab)
