@@ -11,7 +11,7 @@ import os
 import pathlib
 import time
 
-from . import machine
+from . import machine, network
 from .disk import EXT4_IOC_SHUTDOWN, LOOP_MAJOR, MIB, NO_FLUSH
 from .layout import Lab
 from .shell import LabError, run
@@ -124,6 +124,8 @@ def unmount(lab: Lab, host: str, folder: str = FOLDER) -> None:
 
 def cut_power(lab: Lab, host: str) -> None:
     """What the host has not synced is lost."""
+    # The link goes first, or the coordinator could notice its failed disk and still send an undo.
+    network.power_off(lab, host)
     if _is_mounted(lab, host, FOLDER):
         with contextlib.suppress(FileNotFoundError):  # it has ended by itself
             place = os.open(f"/proc/{machine.init(lab, host)}/root{FOLDER}", os.O_RDONLY | os.O_DIRECTORY)
