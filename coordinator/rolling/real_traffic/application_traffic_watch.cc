@@ -225,8 +225,8 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
 
   const bool do_pages_fail = !failing.empty() && (do_all_failing_answer || do_all_failing_listen);
   health_pages_fail_since_ = do_pages_fail ? std::min(health_pages_fail_since_, now) : absl::InfiniteFuture();
-  // A node that is out and still healthy may be the last server, and has to return at once. So has one whose peers
-  // do not respond, because its clients may have overloaded them.
+  // A node that is out and still healthy may be the last server, so it does not wait for an outage to end. Neither
+  // does one whose peers do not respond, because its clients may have overloaded them.
   if (site_condition_.problem().has_value() && do_all_failing_answer && !is_out_node_healthy)
     all_nodes_failed_at_ = now;
   const absl::Time noticed_by = std::max(health_pages_fail_since_, all_nodes_failed_at_) + kTimeForAllNodesToNotice;
