@@ -83,6 +83,24 @@ TEST(Verdict, APeerWhoseHealthChecksKeepTimingOutStopsTheRolloutWithinSeconds) {
   EXPECT_GT(stopped, 0);
 }
 
+TEST(Verdict, PeersThatDoNotRespondDoNotGetTheTimeOfAnOutage) {
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .stop_time = absl::Seconds(25)});
+  SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+  world.RunFor(absl::Seconds(3));
+  ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+  // The first node is still stopping at the end of this time.
+  world.RunFor(absl::Seconds(15));
+  for (const char* const node : {"node-01", "node-02", "node-03"}) world.cluster().SetHealthCheckTimesOut(node, true);
+  world.RunFor(absl::Seconds(5));
+
+  std::vector<std::string> reasons;
+  for (const HistoryEvent& event : world.history().events()) {
+    if (event.kind == HistoryEvent::kDurable && event.record.has_stop_requested())
+      reasons.push_back(event.record.stop_requested().reason());
+  }
+  EXPECT_THAT(reasons, ElementsAre(HasSubstr("min_serving is 1; the health check fails on")));
+}
+
 TEST(Verdict, AShortOutageDoesNotUseUpTheTimeOfReadyForNext) {
   for (absl::Duration after = absl::Seconds(10); after < absl::Seconds(24); after += absl::Seconds(1)) {
     const RolloutRun run =
