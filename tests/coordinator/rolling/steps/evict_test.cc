@@ -1,4 +1,6 @@
 // Tests the decisions of the step `evict`.
+#include <gmock/gmock.h>
+
 #include "coordinator/rolling/decide.h"
 #include "tests/coordinator/rolling/decide_case.h"
 #include "tests/coordinator/rolling/records/rollout.h"
