@@ -6,6 +6,7 @@ import tarfile
 import zipfile
 
 from lab_hosts import wars
+from operations import DONE
 from site_model import DATABASE_PORT, Application
 
 PAGE = '<%@ page session="{session}" contentType="text/plain" trimDirectiveWhitespaces="true" %>'
@@ -18,6 +19,7 @@ SLOW_HEALTH_CHECKS = """<%! final long began = System.currentTimeMillis(); volat
 long now = System.currentTimeMillis();
 if (now > next && now < began + 60000 && request.getRemoteAddr().equals(request.getLocalAddr())) {
   next = now + 7000;
+  System.err.println("delaying a health check");
   Thread.sleep(2500);
 } %>"""
 AT_START = """<servlet><servlet-name>first</servlet-name><jsp-file>/first.jsp</jsp-file>
@@ -34,8 +36,9 @@ CONFIDENTIAL = """<security-constraint><web-resource-collection><web-resource-na
 def release(application: Application, version: str) -> bytes:
     files = _files(wars.counter(version, application.page_ms))
     files["health.jsp"] = HEALTH.format(version=version).encode()
-    if application.slow_health_checks and not version.startswith("1."):
-        files["health.jsp"] += SLOW_HEALTH_CHECKS.encode()
+    if application.slow_health_checks:
+        is_updated = f'new java.io.File("{DONE}").exists()' if version.startswith("1.") else "true"
+        files["health.jsp"] += f"<% if ({is_updated}) {{ %>{SLOW_HEALTH_CHECKS}<% }} %>".encode()
     if application.login:
         files["index.jsp"] = (
             PAGE.format(session="true") + f'<% response.sendRedirect("{application.login}"); %>'

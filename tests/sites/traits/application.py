@@ -30,13 +30,13 @@ def warms_up(site: Site) -> None:
 
 
 @trait(
-    only_for=("rollout",),
+    only_for=("rollout", "patch-night", "patch-night-reboot"),
     not_with=dict.fromkeys(
         ("two-nodes-and-a-vote", "standby-left-over", "node-health-is-red"), "only two nodes serve there"
     ),
 )
 def some_health_checks_time_out(site: Site) -> None:
-    """In a new release's first minute, one health check every 7 s takes 2.5 s. `min_serving` leaves no margin."""
+    """In an updated node's first minute, one health check every 7 s takes 2.5 s. `min_serving` leaves no margin."""
     site.application.slow_health_checks = True
     site.of_resource.append("min_serving: 2")
 
