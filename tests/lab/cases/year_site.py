@@ -70,6 +70,11 @@ class Site:
         self.undoable = (part, self.intended[part], re.search(r"\((ro-[\w-]+)\)", printed)[1])
         self.intended[part] = version
 
+    def _note_continuation(self, printed):
+        """A deployment that is resumed after a failure gets a new ID, which the manual says to roll back."""
+        if self.undoable and (continuation := re.search(r"ro-[\w-]+-part\d+", printed)):
+            self.undoable = (*self.undoable[:2], continuation[0])
+
     def add_document(self):
         """Writes through the deployed tree, as the application would."""
         self._documents.append(f"document-{len(self._documents):03}")
@@ -85,7 +90,7 @@ class Site:
             if named := re.search(r"(?m)^ *next: jettyfleet (.*)$", status.out):
                 check(len(commands) < 5, f"the commands of status lead nowhere: {commands}\n{status}")
                 commands.append(shlex.split(named[1], comments=True))
-                self.succeeds(*commands[-1])
+                self._note_continuation(self.succeeds(*commands[-1]))
                 return False
             return status.code == 0 and "running:" not in status.out
         try:
