@@ -46,11 +46,11 @@ constexpr uint64_t kUsual = 50'000;
 #endif
 
 // Each of these seeds is above kEnoughForAllPairs, and has found a fault. Add a seed here when you fix what it found.
-constexpr uint64_t kSeedsThatFailed[] = {2215,       2230,       2638,       3206,       3521,       3933,
-                                         4042,       4444,       4702,       9280,       16806,      20408,
-                                         1300000154, 1300000932, 1300003233, 1300005269, 1300005443, 1300009473,
-                                         1300016428, 1300017562, 1300019216, 1300020809, 1300021900, 1300023644,
-                                         1300018705, 1300024251, 1300037282, 1300041300, 1300049624, 1300024731};
+constexpr uint64_t kSeedsThatFailed[] = {
+    2215,       2230,       2638,       3206,       3521,       3933,       4042,       4444,
+    4702,       9280,       16806,      20408,      1300000154, 1300000932, 1300003233, 1300005269,
+    1300005443, 1300009473, 1300016428, 1300017562, 1300019216, 1300020809, 1300021900, 1300023644,
+    1300018705, 1300024251, 1300037282, 1300041300, 1300049624, 1300024731, 1400000405};
 
 // A series of seeds has a function that draws a setup, and a share of the number of schedules.
 struct Series {

@@ -269,6 +269,14 @@ TEST(Verdict, TheBanOfAVirtualIpIsNoStrayEntryBetweenARolloutAndItsRollback) {
   EXPECT_THAT(order, ElementsAre("switch", "switch", "unban"));
 }
 
+TEST(Verdict, AnOutageOfAllNodesIsRepairedWheneverTheLoadBalancerConfirmsIt) {
+  for (absl::Duration interval = absl::Seconds(3); interval < absl::Seconds(10); interval += absl::Milliseconds(100)) {
+    const RolloutRun run = RunRolloutOn({.sick = {"node-01", "node-02", "node-03"}, .check_interval = interval});
+    ASSERT_THAT(run.ends, SizeIs(1)) << interval;
+    EXPECT_EQ(run.ends[0].state(), v1::OPERATION_STATE_PASSED) << interval << ": " << run.ends[0].reason();
+  }
+}
+
 TEST(Verdict, AStartThatOutlastsItsDeadlineIsLeftRunning) {
   const RolloutRun run = RunRolloutOn({.migration_time = absl::Minutes(11), .has_readmission = true});
   ASSERT_THAT(run.ends, SizeIs(1));

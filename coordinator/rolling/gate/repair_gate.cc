@@ -73,12 +73,22 @@ class RepairGate : private GateParts {
     return visit == under_way.end() ? v1::NODE_HEALTH_UNSPECIFIED : (*visit)->health;
   }
 
+  // Both nodes have to be in Peers::broken. A health check without a response shows nothing about the cause.
+  bool ReturnsSameError(const std::string& peer) const {
+    const auto status_of = [this](const std::string& node) {
+      return HttpOf(view_.nodes.at(node), *resource_)->status();
+    };
+    return status_of(node_) != 0 && status_of(peer) == status_of(node_);
+  }
+
   // In an outage of all nodes, a check port never confirms that a node is down, and HAProxy may take minutes. If the
   // node is as broken as its peers, they are as likely to have clients as it is, and the fix need not wait.
+  // HAProxy does not check a server in maintenance, so it may confirm the outage only for the peers.
   std::size_t CountEquallyBroken(const Peers& peers) const {
     if (!CountPeers(view_, *resource_, {.since = since_}).broken.contains(node_)) return 0;
     return absl::c_count_if(peers.broken, [this](const std::string& peer) {
-      return AssessNodeHealth(view_, *resource_, peer, since_).health == v1::NODE_HEALTH_UNCLEAR;
+      return AssessNodeHealth(view_, *resource_, peer, since_).health == v1::NODE_HEALTH_UNCLEAR ||
+             ReturnsSameError(peer);
     });
   }
 

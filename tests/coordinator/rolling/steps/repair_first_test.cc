@@ -6,8 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
+#include "coordinator/rolling/gate/gate.h"
 #include "coordinator/rolling/procedure/apply.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "tests/coordinator/rolling/decide_case.h"
@@ -137,6 +139,38 @@ TEST(SickNodes, AreDrainedWhereNobodyKnows) {
   };
   EXPECT_EQ(GoOn(wrong_path, kGateBegan, &operation), (Visits{"node-01 UNSPECIFIED GATE"}));
   EXPECT_EQ(GoOn(wrong_path, kGateBegan + absl::Seconds(16), &operation), (Visits{"node-01 UNCLEAR DRAIN"}));
+}
+
+// All nodes are unclear at first, and the load balancer marks the peers as down while node-01 is drained.
+bool IsKeptAsLastServer(int own_status, int peers_status) {
+  const auto fail_checks = [own_status](ClusterView* view) {
+    for (auto& [node, host] : view->nodes) {
+      AnswersErrors(node, view);
+      host.report.mutable_http(0)->set_status(own_status);
+    }
+  };
+  Operation operation = RestartAtGate();
+  GoOn(fail_checks, kGateBegan, &operation);
+  EXPECT_EQ(GoOn(fail_checks, kGateBegan + absl::Seconds(16), &operation), (Visits{"node-01 UNCLEAR DRAIN"}));
+
+  const absl::Time now = Noon() + kGateBegan + absl::Seconds(18);
+  ClusterView view = HealthyView(now);
+  fail_checks(&view);
+  Server(&view, "node-01")->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
+  Server(&view, "node-01")->set_status("MAINT");
+  for (const char* const peer : {"node-02", "node-03"}) {
+    IsDownAtBalancer(peer, &view);
+    view.nodes[peer].report.mutable_http(0)->set_status(peers_status);
+  }
+  return absl::c_any_of(JudgeGate(operation, view, "node-01", GateScope::kBeforeAct, now, now),
+                        [](const GateProblem& problem) { return problem.code == v1::RESULT_CODE_TOO_FEW_SERVING; });
+}
+
+TEST(SickNodes, ADrainedNodeIsRepairedIfItsPeersGoDownWithTheSameError) { EXPECT_FALSE(IsKeptAsLastServer(503, 503)); }
+
+TEST(SickNodes, ADrainedNodeIsKeptIfItsPeersMayBeDownForAnotherReason) {
+  EXPECT_TRUE(IsKeptAsLastServer(404, 503));
+  EXPECT_TRUE(IsKeptAsLastServer(0, 0));
 }
 
 TEST(SickNodes, DoNotWaitForAnAlertButTheOthersDo) {
