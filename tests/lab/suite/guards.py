@@ -75,7 +75,8 @@ GUARDS = {
     "upgrades": f"{PACKAGES} proto agent/check_port common/settings common/upgrade.cc tests/lab/labkit/releases.py",
     "watchdog": "coordinator/core deploy/jettyfleet-coordinator.service",
     "way_out": f"{HOLDS} coordinator/rolling/rollout",
-    "year": "agent client common coordinator debian deploy proto",
+    "year": "agent client common coordinator debian deploy proto tests/lab/cases/year_events.py "
+            "tests/lab/cases/year_site.py",
 }
 
 
