@@ -2,12 +2,20 @@
 host loses power while a node is out."""
 import time
 
+from balancers import edited
 from beginning import without_ops_01
 from follow import Visitors
 from harness import check
 from labkit import wars
 from rollouts import PASSED, TARGET, nobody_felt_it, push, same_everywhere
 from suite import harm
+
+# These scripts run on the load balancer, with the nodes as their arguments.
+ASK_HAPROXY = 'ask() { echo "$1" | socat - /run/haproxy/admin.sock; }\n'
+RESET_HEALTH = ASK_HAPROXY + 'for node; do ask "set server jetty/$node health up"; done'
+MARK_PEERS_DOWN_AT_DRAIN = ASK_HAPROXY + """
+    until drained=$(ask "show stat" | grep ,DRAIN); do sleep 0.05; done
+    for node; do echo "$drained" | grep -q ",$node," || ask "set server jetty/$node health down"; done"""
 
 
 def _copied_by_hand(lab, war, nodes):
@@ -50,6 +58,23 @@ def test_full_a_release_mends_nodes_whose_jetty_does_not_start(lab):
 def test_full_a_release_mends_one_node_and_nobody_feels_it(lab):
     lab.harms(harm.CUT)  # the copy by hand
     nobody_felt_it(lab, _mended(lab, wars.does_not_deploy(), [lab.other_than_dc()]))
+
+
+def test_full_a_fix_is_deployed_if_haproxy_confirms_the_outage_during_the_first_drain(lab):
+    version = f"1.{time.time_ns() // 1_000_000}"
+    archive = push(lab, wars.counter(version), version)
+    lab.harms(harm.errors(120))
+    with edited(lab, "s/ fall 2 / fall 400 /"):
+        lab.must("lb-01", "sh", "-ec", RESET_HEALTH, "sh", *lab.nodes)
+        _copied_by_hand(lab, wars.lacks_its_database(), lab.nodes)
+
+        def returns_errors(node):
+            return "error: 500" in lab.run("lb-01", "curl", "-fsSm5", f"{lab.url(node)}/counter/health.jsp").err
+        lab.wait_until("every node to be broken", lambda: all(map(returns_errors, lab.nodes)), 90)
+        started = lab.rollout_in_background("--archive", archive)
+        lab.must("lb-01", "timeout", "90", "sh", "-ec", MARK_PEERS_DOWN_AT_DRAIN, "sh", *lab.nodes, timeout=100)
+        report = lab.wait_for_end(started, 400)
+    check(report["state"] == PASSED and lab.versions() == {version}, str(report))
 
 
 def test_the_budget_applies_again_once_the_broken_node_serves(lab):
