@@ -293,7 +293,9 @@ TEST(HttpTrafficProbeTest, EachWayToFailHasItsName) {
     SCOPED_TRACE(test.what);
     ScriptedServer server([&](const SeenRequest&) { return test.reply; });
     HttpTrafficProbe probe;
-    ASSERT_TRUE(probe.Start(Describe(server.Url(), 4, 100)).ok());
+    // On a busy machine, a short time limit would turn the other kinds of failure into timeouts.
+    const bool expects_timeout = std::string(test.kind) == "timeout";
+    ASSERT_TRUE(probe.Start(Describe(server.Url(), 4, expects_timeout ? 100 : 10'000)).ok());
     EXPECT_TRUE(Eventually([&] { return Whole(probe).failures() >= 5; }));
     StopAndDrain(probe);
     const v1::TrafficSummary whole = Whole(probe);
