@@ -9,6 +9,7 @@
 #include "absl/strings/strip.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/simulation/checker.h"
+#include "tests/simulation/exposure_watch.h"
 #include "tests/simulation/sim_operator.h"
 #include "tests/simulation/sim_world.h"
 #include "tests/simulation/transcript.h"
@@ -296,6 +297,36 @@ TEST(Verdict, StatusNamesNoCommandUntilALongStartIsOver) {
   EXPECT_EQ(person.NextCommand(), "");
   world.RunFor(absl::Minutes(3));
   EXPECT_THAT(person.NextCommand(), HasSubstr("rollout resume"));
+}
+
+TEST(Verdict, StatusLeadsToOneReleaseAfterANodeWasCutOffDuringItsRollback) {
+  for (const bool has_check_port : {false, true}) {
+    for (const int seconds : {2, 4, 6, 60}) {
+      SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
+                      .unit_lives = absl::ZeroDuration(),
+                      .has_check_port = has_check_port,
+                      .has_readmission = true});
+      SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+      world.RunFor(absl::Seconds(3));
+      ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+      for (int i = 0; i < 120 && !world.coordinator().Holder().empty(); ++i) world.RunFor(absl::Seconds(1));
+      ASSERT_EQ(world.cluster().nodes().at("node-01").archive, kSimNew);
+      world.cluster().Partition({"node-01"});
+      world.RunFor(absl::Seconds(5));
+      person.BeginFollowingOperation();
+      world.RunFor(absl::Seconds(seconds));
+      world.cluster().Heal(/*away_side_wins=*/false);
+      world.RunFor(absl::Minutes(5));
+      if (const std::string next = person.NextCommand(); !next.empty()) {
+        EXPECT_FALSE(world.balancers().GetsClients("node-01"));
+        ASSERT_TRUE(person.Run(std::string(absl::StripPrefix(next, "jettyfleet "))).ok()) << next;
+        world.RunFor(absl::Minutes(5));
+      }
+      const std::string transcript = Transcript(world.history(), SimWorld::Start());
+      ASSERT_THAT(transcript, HasSubstr("left out: it is offline"));
+      ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript << "next: " << person.NextCommand();
+    }
+  }
 }
 
 TEST(Verdict, AReleaseThatAnswersWithAnErrorGetsNoMoreTime) {
