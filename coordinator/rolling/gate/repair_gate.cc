@@ -74,11 +74,13 @@ class RepairGate : private GateParts {
   }
 
   // Both nodes have to be in Peers::broken. A health check without a response shows nothing about the cause.
-  bool ReturnsSameError(const std::string& peer) const {
+  bool IsDownWithSameError(const std::string& peer) const {
     const auto status_of = [this](const std::string& node) {
       return HttpOf(view_.nodes.at(node), *resource_)->status();
     };
-    return status_of(node_) != 0 && status_of(peer) == status_of(node_);
+    const auto is_down = [this](const ServerRef& server) { return IsServerDown(view_, server) == v1::ANSWER_YES; };
+    return status_of(node_) != 0 && status_of(peer) == status_of(node_) &&
+           absl::c_any_of(ServersFor(view_, resource_->name(), peer), is_down);
   }
 
   // In an outage of all nodes, a check port never confirms that a node is down, and HAProxy may take minutes. If the
@@ -88,7 +90,7 @@ class RepairGate : private GateParts {
     if (!CountPeers(view_, *resource_, {.since = since_}).broken.contains(node_)) return 0;
     return absl::c_count_if(peers.broken, [this](const std::string& peer) {
       return AssessNodeHealth(view_, *resource_, peer, since_).health == v1::NODE_HEALTH_UNCLEAR ||
-             ReturnsSameError(peer);
+             IsDownWithSameError(peer);
     });
   }
 

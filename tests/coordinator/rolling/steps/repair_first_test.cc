@@ -141,8 +141,14 @@ TEST(SickNodes, AreDrainedWhereNobodyKnows) {
   EXPECT_EQ(GoOn(wrong_path, kGateBegan + absl::Seconds(16), &operation), (Visits{"node-01 UNCLEAR DRAIN"}));
 }
 
-// All nodes are unclear at first, and the load balancer marks the peers as down while node-01 is drained.
-bool IsKeptAsLastServer(int own_status, int peers_status) {
+void PutInMaintenance(const std::string& node, ClusterView* view) {
+  Server(view, node)->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
+  Server(view, node)->set_status("MAINT");
+}
+
+// All nodes are unclear at first, and the peers lose their clients through `take_out` while node-01 is drained.
+bool IsKeptAsLastServer(int own_status, int peers_status,
+                        void (*take_out)(const std::string&, ClusterView*) = IsDownAtBalancer) {
   const auto fail_checks = [own_status](ClusterView* view) {
     for (auto& [node, host] : view->nodes) {
       AnswersErrors(node, view);
@@ -156,10 +162,9 @@ bool IsKeptAsLastServer(int own_status, int peers_status) {
   const absl::Time now = Noon() + kGateBegan + absl::Seconds(18);
   ClusterView view = HealthyView(now);
   fail_checks(&view);
-  Server(&view, "node-01")->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
-  Server(&view, "node-01")->set_status("MAINT");
+  PutInMaintenance("node-01", &view);
   for (const char* const peer : {"node-02", "node-03"}) {
-    IsDownAtBalancer(peer, &view);
+    take_out(peer, &view);
     view.nodes[peer].report.mutable_http(0)->set_status(peers_status);
   }
   return absl::c_any_of(JudgeGate(operation, view, "node-01", GateScope::kBeforeAct, now, now),
@@ -171,6 +176,7 @@ TEST(SickNodes, ADrainedNodeIsRepairedIfItsPeersGoDownWithTheSameError) { EXPECT
 TEST(SickNodes, ADrainedNodeIsKeptIfItsPeersMayBeDownForAnotherReason) {
   EXPECT_TRUE(IsKeptAsLastServer(404, 503));
   EXPECT_TRUE(IsKeptAsLastServer(0, 0));
+  EXPECT_TRUE(IsKeptAsLastServer(404, 404, PutInMaintenance));
 }
 
 TEST(SickNodes, DoNotWaitForAnAlertButTheOthersDo) {
