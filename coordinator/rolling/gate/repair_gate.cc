@@ -5,6 +5,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/servers.h"
+#include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/gate/gate_parts.h"
 #include "coordinator/rolling/repair/repair.h"
 
