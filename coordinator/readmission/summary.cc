@@ -3,6 +3,8 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/membership.h"
 #include "coordinator/readmission/address_bans.h"
 #include "coordinator/readmission/deployments.h"
 #include "coordinator/readmission/held_servers.h"
@@ -23,9 +25,17 @@ const v1::Deployment* DeploymentOf(const v1::NodeHold& hold, const v1::ClusterHo
   return latest;
 }
 
+bool IsReportedOffline(const ClusterView& view, const std::string& node) {
+  const HostView* const dc = DcView(view);
+  const v1::ClusterNodeFact* const member = dc == nullptr ? nullptr : FindMember(dc->report.cluster().nodes(), node);
+  return member != nullptr && !member->online();
+}
+
 std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
   if (const v1::Deployment* const deployment = DeploymentOf(hold, state.record)) {
+    // No further rollout could reach the node, and it catches up when it returns.
+    if (IsRolledBack(*deployment) && IsReportedOffline(view, hold.node())) return "";
     return StepToEndDeployment(view, *deployment, /*has_failed_node=*/true).command();
   }
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) {

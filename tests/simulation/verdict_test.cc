@@ -299,7 +299,7 @@ TEST(Verdict, StatusNamesNoCommandUntilALongStartIsOver) {
   EXPECT_THAT(person.NextCommand(), HasSubstr("rollout resume"));
 }
 
-TEST(Verdict, StatusLeadsToOneReleaseAfterANodeWasCutOffDuringItsRollback) {
+TEST(Verdict, ANodeThatWasCutOffDuringItsRollbackReturnsByItself) {
   for (const bool has_check_port : {false, true}) {
     for (const int seconds : {2, 4, 6, 60}) {
       SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
@@ -315,16 +315,17 @@ TEST(Verdict, StatusLeadsToOneReleaseAfterANodeWasCutOffDuringItsRollback) {
       world.RunFor(absl::Seconds(5));
       person.BeginFollowingOperation();
       world.RunFor(absl::Seconds(seconds));
+      EXPECT_EQ(person.NextCommand(), "");
       world.cluster().Heal(/*away_side_wins=*/false);
-      world.RunFor(absl::Minutes(5));
-      if (const std::string next = person.NextCommand(); !next.empty()) {
-        EXPECT_FALSE(world.balancers().GetsClients("node-01"));
-        ASSERT_TRUE(person.Run(std::string(absl::StripPrefix(next, "jettyfleet "))).ok()) << next;
-        world.RunFor(absl::Minutes(5));
+      for (int i = 0; i < 30; ++i) {
+        for (const auto& [host, agent] : world.agents()) agent->ReportChanges();
+        person.BeginFollowingOperation();
+        world.RunFor(absl::Seconds(2));
       }
+      EXPECT_EQ(person.NextCommand(), "");
       const std::string transcript = Transcript(world.history(), SimWorld::Start());
       ASSERT_THAT(transcript, HasSubstr("left out: it is offline"));
-      ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript << "next: " << person.NextCommand();
+      ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript;
     }
   }
 }

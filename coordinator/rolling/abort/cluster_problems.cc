@@ -103,8 +103,9 @@ std::string ClusterProblem(const Operation& operation, const ClusterView& view, 
   for (const v1::ClusterNodeFact& node : fact.nodes()) {
     if (std::string problem = NodeStatusProblem(operation, view, run, node); !problem.empty()) return problem;
   }
-  return fact.maintenance_mode() ? kMaintenanceModeProblem
-                                 : DescribeUnexpectedResourceFailure(operation, view, fact, run);
+  if (fact.maintenance_mode()) return kMaintenanceModeProblem;
+  // A catch-up stops no instance, so a failed action is no reason to keep one more node from serving.
+  return operation.policy.affects_clients ? DescribeUnexpectedResourceFailure(operation, view, fact, run) : "";
 }
 
 std::string RepairedNodeProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {

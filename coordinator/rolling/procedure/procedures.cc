@@ -21,6 +21,7 @@
 #include "coordinator/rolling/steps/check_task.h"
 #include "coordinator/rolling/steps/clear_failures.h"
 #include "coordinator/rolling/steps/clear_fault_failures.h"
+#include "coordinator/rolling/steps/clear_release_failures.h"
 #include "coordinator/rolling/steps/compare_with_serving.h"
 #include "coordinator/rolling/steps/disable_servers.h"
 #include "coordinator/rolling/steps/drain.h"
@@ -384,7 +385,7 @@ Procedure CatchUp() {
       .preparation = {&kPlanNodesStep, &kCompareWithServingStep, &kStageReleaseStep},
       .per_node = {
           &kAwaitHeldBackStep,
-          &kSwitchHeldBackStep, &kMarkReleaseStep,
+          &kSwitchHeldBackStep, &kClearReleaseFailuresStep, &kMarkReleaseStep,
           &kLeaveStartToPacemakerStep,
       },
       .completion = {&kStopProbeStep},

@@ -4,6 +4,7 @@ import time
 from follow import Visitors
 from harness import check
 from labkit import wars
+from pacemaker import pcs
 from rollouts import FAILED, PASSED, back_of, push, same_everywhere
 from suite import harm
 
@@ -70,4 +71,23 @@ def test_full_one_that_dies_after_it_has_passed_goes_back_at_the_first_try(lab):
         finally:
             lab.must(off, "pcs", "cluster", "start")
         lab.wait_until("the node that was off to catch up", lambda: len(lab.serving()) == len(lab.nodes), 120)
+    check(same_everywhere(lab) == before, "not every node went back")
+
+
+def test_full_a_node_that_is_in_standby_during_the_rollback_serves_again(lab):
+    """Unlike a reboot, a standby keeps the failures that Pacemaker has recorded for the node."""
+    before = same_everywhere(lab)
+    node = lab.other_than_dc()
+    rollout = lab.rollout_in_background("--archive", push(lab, wars.ends_jetty(_version())), "--canary", node,
+                                        "--on-failure", "pause", "--why", "lab test")
+    report = lab.wait_for_end(rollout, 400)
+    check(report["state"] == FAILED, str(report))
+    lab.wait_until("Pacemaker to record the failure", lambda: f"failed on {node}" in lab.jettyfleet("status").out, 90)
+    pcs(lab, "node", "standby", node, "--wait=120")
+    try:
+        back = lab.jettyfleet("rollout", "rollback", rollout, "--why", "lab test", timeout=400)
+        check(back.code == 0, str(back))
+    finally:
+        pcs(lab, "node", "unstandby", node)
+    lab.assert_whole(180)
     check(same_everywhere(lab) == before, "not every node went back")
