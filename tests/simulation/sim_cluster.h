@@ -202,7 +202,7 @@ class SimCluster {
   void NoteHit(const std::string& name) { hit_.insert(name); }
   // Down by our hand: held out, under a fault, or hit and not yet well again.
   std::set<std::string> DownByOurHand();
-  bool HasFailures() const;
+  bool HasFailures(const std::set<std::string>& except) const;
 
   // Other applications on the same nodes.
   std::vector<const SimApplication*> others;

@@ -165,8 +165,10 @@ void SimCluster::CleanUp(const std::string& by, const std::string& node) {
   SoonEvaluate(absl::Milliseconds(20));
 }
 
-bool SimCluster::HasFailures() const {
-  return std::any_of(nodes_.begin(), nodes_.end(), [](const auto& entry) { return !entry.second.failed.empty(); });
+bool SimCluster::HasFailures(const std::set<std::string>& except) const {
+  return std::any_of(nodes_.begin(), nodes_.end(), [&except](const auto& entry) {
+    return !entry.second.failed.empty() && !except.contains(entry.first);
+  });
 }
 
 bool SimCluster::IsWellAgain(const Node& node) const {

@@ -254,6 +254,11 @@ void SimWorld::OnDurable(std::span<const v1::JournalRecord> records) {
       takes_back_ = record.operation_id() != kSimOperation;
       has_ended_ = false;
       without_instance_.clear();
+      missed_by_rollback_.clear();
+    }
+    if (takes_back_ && record.has_node_ended()) {
+      const std::string& node = record.node_ended().report().node();
+      if (!cluster_.nodes().at(node).member || cluster_.nodes().at(node).cut) missed_by_rollback_.insert(node);
     }
     // What a run with several operations may leave is judged by CheckOneGoodRelease.
     if (!record.has_operation_ended() || setup_.has_readmission) continue;
@@ -277,7 +282,7 @@ void SimWorld::OnDurable(std::span<const v1::JournalRecord> records) {
     if (passed) NoteAllowedReleases();
     // Where what it brought ends its unit later, nobody has to have seen it yet.
     const bool may_have_failed = !takes_back_ && setup_.unit_lives != absl::InfiniteDuration();
-    if (passed && cluster_.HasFailures() && !may_have_failed) {
+    if (passed && cluster_.HasFailures(/*except=*/missed_by_rollback_) && !may_have_failed) {
       history_.Add(events_.WallNow(), HistoryEvent::kLeft, "a failed action of ours when the operation had passed");
     }
   }
@@ -303,7 +308,8 @@ std::set<std::string> SimWorld::NodesLeftOut(const v1::OperationEnded& ended) co
     for (const SimBackend* const backend : balancers_.BackendsOf()) {
       for (const auto& [server, lease] : backend->leases()) {
         const SimCluster::Node& node = cluster_.nodes().at(server);
-        const bool is_missed = ended.state() != v1::OPERATION_STATE_PASSED || node.removed || !node.member;
+        const bool is_missed = ended.state() != v1::OPERATION_STATE_PASSED || node.removed || !node.member ||
+                               missed_by_rollback_.contains(server);
         if (is_missed && lease.operation_id == kSimOperation) left.insert(server);
       }
     }

@@ -165,6 +165,8 @@ class SimWorld {
   bool takes_back_ = false;  // the rollback has begun
   absl::Time takes_back_at_ = absl::InfiniteFuture();
   absl::Time ended_at_ = absl::InfiniteFuture();
+  // These nodes were down or cut off from the cluster when their turn in the rollback ended.
+  std::set<std::string> missed_by_rollback_;
   std::set<std::string> down_;
   std::set<std::pair<std::string, std::string>> without_instance_;  // resource and node
   std::set<std::string> switched_;  // nodes whose archive was to be changed
