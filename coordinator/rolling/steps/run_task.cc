@@ -3,6 +3,7 @@
 #include <set>
 #include <string>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
@@ -70,18 +71,31 @@ std::set<std::string> LeasesEndedByAgents(const StepContext& context) {
   return ids;
 }
 
+StepResult RenewLeasesOfServers(const NodeRun& run, StepContext* context) {
+  const std::set<std::string> ended = LeasesEndedByAgents(*context);
+  StepResult all = StepResult::Done();
+  const LbDrain drain = BuildLbDrain(context->op, context->view, run);
+  for (const LeasedServer& server : drain.servers) {
+    if (server.lb == nullptr || ended.contains(server.lease_id)) continue;
+    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
+                               {.time_left = drain.lease / 2}, context));
+  }
+  return all;
+}
+
+bool AreAllUnitsStopped(const ClusterView& view, const std::string& node) {
+  const HostView* const host = ConnectedNode(view, node);
+  return host != nullptr && absl::c_all_of(host->report.units(),
+                                           [](const v1::UnitFact& unit) { return unit.active_state() == "inactive"; });
+}
+
 // Renews the node's standby and the leases on its servers while the task runs. If they expired, the load balancer would
 // consider the stopped node up until its next check, and Pacemaker would start the instance too early.
 StepResult RenewTaskLeases(const NodeRun& run, StepContext* context) {
   const Operation& operation = context->op;
   const std::set<std::string> ended = LeasesEndedByAgents(*context);
   StepResult all = StepResult::Waiting("the task to end");
-  const LbDrain drain = BuildLbDrain(operation, context->view, run);
-  for (const LeasedServer& server : drain.servers) {
-    if (server.lb == nullptr || ended.contains(server.lease_id)) continue;
-    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
-                               {.time_left = drain.lease / 2}, context));
-  }
+  all.Merge(RenewLeasesOfServers(run, context));
   if (context->dc == nullptr || ended.contains(CibLeaseId(operation.id, run.node))) return all;
   const std::string purpose = PurposeOn(operation, run.node, "renew-standby");
   const absl::Time due = NextStandbyRenewalAt(run, purpose, operation);
@@ -134,7 +148,13 @@ StepResult RunTask(const NodeRun& run, StepContext* context) {
   if (milestone != v1::NODE_STEP_UNSPECIFIED && !run.HasReached(milestone)) {
     return context->RecordMilestone(run.node, milestone);
   }
-  return is_over ? StepResult::Done("the task is over") : RenewTaskLeases(run, context);
+  if (!is_over) return RenewTaskLeases(run, context);
+  // A lease on the node's own check port cannot be renewed during a reboot, and has to last until the node serves.
+  // If the standby has expired, the node may have clients again, which a renewal would cut off.
+  if (AreAllUnitsStopped(context->view, run.node)) {
+    if (StepResult renewal = RenewLeasesOfServers(run, context); renewal.ends_decision()) return renewal;
+  }
+  return StepResult::Done("the task is over");
 }
 
 bool WasTaskSent(const NodeRun& run, const StepContext& context) { return TaskBegan(context.op, run.node); }
