@@ -124,16 +124,29 @@ std::vector<std::string> CheckRollout(const SimSetup& setup, bool stays_away, co
   return violations;
 }
 
+bool HasRollbackBegun(const History& history) {
+  return absl::c_any_of(history.events(), [](const HistoryEvent& event) {
+    return event.record.operation_id() == FollowingRollbackId(kSimOperation);
+  });
+}
+
 // The nodes that have the new release by then get the old one again, whatever data they have written since.
+// If all of them were broken before, no rollback may begin, because it would break them again.
 std::vector<std::string> CheckStoppedForSiteData(const SimWorld& world) {
   std::vector<std::string> violations;
+  bool has_changed_a_node = false;
+  bool needs_rollback = false;
   for (const HistoryEvent& event : world.history().events()) {
     if (event.kind != HistoryEvent::kBegun || !event.action.has_switch_archive()) continue;
-    Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
-    Expect("rollback", v1::OPERATION_STATE_PASSED, world, &violations);
-    return violations;
+    has_changed_a_node = true;
+    needs_rollback = needs_rollback || !absl::c_linear_search(world.setup().sick, event.host);
   }
-  Expect("rollout", v1::OPERATION_STATE_REFUSED, world, &violations);
+  Expect("rollout", has_changed_a_node ? v1::OPERATION_STATE_FAILED : v1::OPERATION_STATE_REFUSED, world, &violations);
+  if (needs_rollback) {
+    Expect("rollback", v1::OPERATION_STATE_PASSED, world, &violations);
+  } else if (HasRollbackBegun(world.history())) {
+    violations.emplace_back("calm: a rollback began, although only broken nodes had been changed");
+  }
   return violations;
 }
 
@@ -141,10 +154,7 @@ std::vector<std::string> CheckStoppedForSiteData(const SimWorld& world) {
 std::vector<std::string> CheckPausedWithoutRollback(const SimWorld& world) {
   std::vector<std::string> violations;
   Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
-  const auto is_of_rollback = [](const HistoryEvent& event) {
-    return event.record.operation_id() == FollowingRollbackId(kSimOperation);
-  };
-  if (absl::c_any_of(world.history().events(), is_of_rollback)) {
+  if (HasRollbackBegun(world.history())) {
     violations.push_back(absl::StrCat("calm: a good release was rolled back after an outage",
                                       WhyStopped(world.history(), kSimOperation)));
   }

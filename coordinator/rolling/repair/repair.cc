@@ -201,8 +201,9 @@ bool StoppedAfterRepairs(const Operation& operation) {
   if (!operation.stop.has_value()) return false;
   const v1::StopRequested::Cause cause = operation.stop->cause();
   const bool was_stopped_by_budget = cause == v1::StopRequested::CAUSE_BUDGET;
-  if (!was_stopped_by_budget && cause != v1::StopRequested::CAUSE_GATE && cause != v1::StopRequested::CAUSE_ALERT)
-    return false;
+  const bool was_stopped_before_a_node =
+      cause == v1::StopRequested::CAUSE_GATE || operation.stop->code() == v1::RESULT_CODE_STAGING_FAILED;
+  if (!was_stopped_by_budget && !was_stopped_before_a_node && cause != v1::StopRequested::CAUSE_ALERT) return false;
   if (was_stopped_by_budget && WereAllNodesBroken(operation)) return true;
   bool any_repaired = false;
   for (const NodeRun& run : operation.visits) {
