@@ -61,7 +61,7 @@ void JudgeStates(AuditCase* audit) {
     }
   }
   for (const v1::ClusterNodeFact& now : fact.nodes()) {
-    if (FindMember(audit->baseline.nodes(), now.name()) == nullptr) {
+    if (now.online() && FindMember(audit->baseline.nodes(), now.name()) == nullptr) {
       audit->findings.Remark(now.name(), "the node joined the cluster during the operation");
     }
   }

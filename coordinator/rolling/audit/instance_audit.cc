@@ -3,6 +3,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/audit/audit.h"
@@ -63,6 +64,12 @@ bool HasFailedAlone(const Place& place, const v1::ClusterFact& now, const AuditC
   return false;
 }
 
+bool IsOtherResourceOnAbsentNode(const Place& place, const v1::ClusterFact& now, const AuditCase& audit) {
+  const v1::ResourceDescription* const own = FindResource(audit.now.view, audit.expected.resource);
+  return own != nullptr && !PrimitivesOf(now, *own).contains(place.first) &&
+         absl::c_linear_search(audit.expected.absent, place.second);
+}
+
 void JudgeClones(const v1::ClusterFact& now, AuditCase* audit) {
   const std::set<std::string> by_operator = HeldByOperator(*audit);
   const std::set<Place> expected = ExpectedPlaces(*audit, now);
@@ -91,6 +98,8 @@ void JudgeClones(const v1::ClusterFact& now, AuditCase* audit) {
     const bool is_member = FindMember(now.nodes(), place.second) != nullptr;
     if (is_member && FindMember(audit->baseline.nodes(), place.second) == nullptr) {
       audit->findings.Remark(place.second, text + ", because the node joined the cluster during the operation");
+    } else if (IsOtherResourceOnAbsentNode(place, now, *audit)) {
+      audit->findings.Remark(place.second, text + ", which does not include the node");
     } else if (by_operator.empty()) {
       audit->findings.Fail(place.second, text, "'crm_simulate -sL' shows the reason");
     } else {

@@ -82,6 +82,7 @@ AuditExpectation ExpectedChangesSinceBaseline(const NodeRun& first, const Operat
     if (is_of_quarantine) expected.kept_leases.insert(lease->id());
   }
   expected.rolled_back = operation.spec.rollout().rolls_back();
+  expected.absent = operation.absent_nodes;
   return expected;
 }
 

@@ -104,7 +104,9 @@ std::vector<v1::Surprise> FindDeviationsFromPrediction(const NodeRun& run, const
     if (surprise.resource() != own.first && moved_by_group.contains(surprise.resource())) return true;
     // The prediction cannot know that a node which was offline will join.
     const bool has_joined = FindBy(run.audit_baseline->nodes(), &v1::ClusterNodeFact::name, surprise.node()) == nullptr;
-    if (has_joined && surprise.kind() == v1::Surprise::KIND_STARTED) return true;
+    // A node that a rollout goes on without may also have joined just before the baseline.
+    const bool may_have_returned = context.op.IsAbsent(surprise.node()) && surprise.resource() != own.first;
+    if ((has_joined || may_have_returned) && surprise.kind() == v1::Surprise::KIND_STARTED) return true;
     return CouldResourceHaveMovedBackUnseen(surprise) && ResourcePlace(surprise.resource(), surprise.node()) != own;
   });
   return surprises;
