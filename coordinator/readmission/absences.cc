@@ -12,6 +12,7 @@
 #include "coordinator/fleet/placement.h"
 #include "coordinator/fleet/quarantine.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/readmission/deployments.h"
 #include "coordinator/readmission/held_back.h"
 #include "coordinator/readmission/held_servers.h"
 #include "coordinator/readmission/installations.h"
@@ -128,6 +129,9 @@ bool RequestTest(const v1::ReturnNodeRequest& request, v1::NodeHold* hold, HoldC
     hold->clear_release();
     hold->clear_version();
     if (hold->cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) hold->set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);
+  }
+  if (hold->cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE && HasReleasePassedSince(*hold, context->state().record)) {
+    hold->set_cause(v1::QUARANTINE_CAUSE_FAILED_TEST);
   }
   if (request.skip_smoke_test()) {
     if (hold->cause() == v1::QUARANTINE_CAUSE_WRONG_RELEASE) {

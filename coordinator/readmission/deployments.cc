@@ -180,6 +180,24 @@ std::string FindJustAbortedDeployment(const std::vector<v1::Deployment>& deploym
   return absl::AbsDuration(now - FromProto(latest.ended_at())) < kRollbackFollowsWithin ? latest.operation_id() : "";
 }
 
+const v1::Deployment* DeploymentOf(const v1::NodeHold& hold, const v1::ClusterHolds& record) {
+  const v1::Deployment* latest = nullptr;
+  for (const v1::Deployment& deployment : record.deployments()) {
+    const auto is_held = [&hold](const v1::RolloutPart& part) {
+      return FindBy(hold.release(), &v1::RolloutPart::sha256, part.sha256()) != nullptr;
+    };
+    if (absl::c_all_of(deployment.parts(), is_held)) latest = &deployment;
+  }
+  return latest;
+}
+
+bool HasReleasePassedSince(const v1::NodeHold& hold, const v1::ClusterHolds& record) {
+  const v1::Deployment* const origin = FindBy(record.deployments(), &v1::Deployment::operation_id, hold.operation_id());
+  const v1::Deployment* const latest = DeploymentOf(hold, record);
+  return origin != nullptr && latest != nullptr && latest->state() == v1::OPERATION_STATE_PASSED &&
+         !latest->has_rollback() && FromProto(latest->ended_at()) > FromProto(origin->ended_at());
+}
+
 bool IsUnderWay(v1::OperationState state) { return state == v1::OPERATION_STATE_RUNNING; }
 
 bool IsRolledBack(const v1::Deployment& deployment) {

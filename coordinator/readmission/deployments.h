@@ -35,6 +35,13 @@ absl::Status CheckIsNotSuperseded(const v1::DrillSpec& spec, const std::vector<v
 // `jettyfleet rollback` aborts a running deployment with one request, and rolls it back with the next.
 std::string FindJustAbortedDeployment(const std::vector<v1::Deployment>& deployments, absl::Time now);
 
+// Returns the latest deployment of the hold's release, or null if that release is not in question.
+const v1::Deployment* DeploymentOf(const v1::NodeHold& hold, const v1::ClusterHolds& record);
+
+// Returns true if a failed deployment has made the hold, and another attempt with its release has passed on other nodes
+// and is still in effect.
+bool HasReleasePassedSince(const v1::NodeHold& hold, const v1::ClusterHolds& record);
+
 bool IsUnderWay(v1::OperationState state);
 bool IsRolledBack(const v1::Deployment& deployment);
 

@@ -149,8 +149,9 @@ v1::NextStep ChooseNextStep(const ClusterView& view, const v1::ClusterStatus& st
   }
   for (const v1::QuarantinedNode& quarantine : view.quarantined) {
     if (quarantine.next_command().empty() || IsWithAPerson(view, quarantine.node())) continue;
-    return MakeStep(quarantine.next_command(), quarantine.has_new_release() ? "replaces the failed release"
-                                                                            : "tests the node again; repair it first");
+    const bool is_test = quarantine.next_command() == StepToReturn(view, quarantine.node()).command();
+    return MakeStep(quarantine.next_command(),
+                    is_test ? "tests the node again; repair it first" : "replaces the failed release");
   }
   for (const auto& [host, record] : view.hosts_out) {
     if (IsWithAPerson(view, host)) return StepToReturn(view, host);

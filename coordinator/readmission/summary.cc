@@ -13,18 +13,6 @@
 namespace jettyfleet {
 namespace {
 
-// Returns the latest deployment of the hold's release, or null if that release is not in question.
-const v1::Deployment* DeploymentOf(const v1::NodeHold& hold, const v1::ClusterHolds& record) {
-  const v1::Deployment* latest = nullptr;
-  for (const v1::Deployment& deployment : record.deployments()) {
-    const auto is_held = [&hold](const v1::RolloutPart& part) {
-      return FindBy(hold.release(), &v1::RolloutPart::sha256, part.sha256()) != nullptr;
-    };
-    if (absl::c_all_of(deployment.parts(), is_held)) latest = &deployment;
-  }
-  return latest;
-}
-
 bool IsReportedOffline(const ClusterView& view, const std::string& node) {
   const HostView* const dc = DcView(view);
   const v1::ClusterNodeFact* const member = dc == nullptr ? nullptr : FindMember(dc->report.cluster().nodes(), node);
@@ -33,6 +21,8 @@ bool IsReportedOffline(const ClusterView& view, const std::string& node) {
 
 std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
+  const std::string node_back = absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
+  if (HasReleasePassedSince(hold, state.record)) return IsReportedOffline(view, hold.node()) ? "" : node_back;
   if (const v1::Deployment* const deployment = DeploymentOf(hold, state.record)) {
     // No further rollout could reach the node, and it catches up when it returns.
     if (IsRolledBack(*deployment) && IsReportedOffline(view, hold.node())) return "";
@@ -41,8 +31,7 @@ std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) {
     return absl::StrCat("jettyfleet rollout start ", view.cluster, " --archive NAME:VERSION");
   }
-  if (hold.problem().empty()) return "";
-  return absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
+  return hold.problem().empty() ? "" : node_back;
 }
 
 // A cleared hold is still shown while its leases are being ended, so that nobody takes them for leftovers.

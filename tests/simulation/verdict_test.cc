@@ -299,6 +299,47 @@ TEST(Verdict, StatusNamesNoCommandUntilALongStartIsOver) {
   EXPECT_THAT(person.NextCommand(), HasSubstr("rollout resume"));
 }
 
+// Agents report their changes meanwhile, and automatic rollbacks begin.
+void RunUnattended(absl::Duration duration, SimWorld* world, SimOperator* person) {
+  for (; duration > absl::ZeroDuration(); duration -= absl::Seconds(2)) {
+    for (const auto& [host, agent] : world->agents()) agent->ReportChanges();
+    person->BeginFollowingOperation();
+    world->RunFor(absl::Seconds(2));
+  }
+}
+
+TEST(Verdict, ACanaryThatWasOffDuringTheSecondAttemptServesAndIsRolledBackWithItsPeers) {
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .has_readmission = true});
+  SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+  const auto transcript = [&world] { return Transcript(world.history(), SimWorld::Start()); };
+  const SimCluster::Node& canary = world.cluster().nodes().at("node-01");
+  world.RunFor(absl::Seconds(3));
+  ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok());
+  for (int i = 0; i < 120 && !(canary.serves == kSimNew && world.balancers().GetsClients("node-01")); ++i) {
+    world.RunFor(absl::Seconds(1));
+  }
+  world.RunFor(absl::Seconds(2));
+  world.cluster().StopUnit("node-01");
+  world.cluster().StopCluster("node-01");
+  RunUnattended(absl::Minutes(5), &world, &person);
+  ASSERT_TRUE(person.Run("rollout start sim --archive app:2").ok()) << transcript();
+  RunUnattended(absl::Minutes(1), &world, &person);
+  EXPECT_EQ(person.NextCommand(), "");
+
+  world.cluster().StartCluster("node-01");
+  RunUnattended(absl::Minutes(1), &world, &person);
+  ASSERT_THAT(person.NextCommand(), HasSubstr("node back node-01")) << transcript();
+  ASSERT_TRUE(person.Run("node back node-01").ok());
+  RunUnattended(absl::Seconds(30), &world, &person);
+  ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript();
+  EXPECT_EQ(canary.serves, kSimNew);
+
+  ASSERT_TRUE(person.Run("rollout rollback").ok());
+  RunUnattended(absl::Minutes(2), &world, &person);
+  EXPECT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript();
+  EXPECT_EQ(canary.serves, kSimOld);
+}
+
 TEST(Verdict, ANodeThatWasCutOffDuringItsRollbackReturnsByItself) {
   for (const bool has_check_port : {false, true}) {
     for (const int seconds : {2, 4, 6, 60}) {
@@ -317,11 +358,7 @@ TEST(Verdict, ANodeThatWasCutOffDuringItsRollbackReturnsByItself) {
       world.RunFor(absl::Seconds(seconds));
       EXPECT_EQ(person.NextCommand(), "");
       world.cluster().Heal(/*away_side_wins=*/false);
-      for (int i = 0; i < 30; ++i) {
-        for (const auto& [host, agent] : world.agents()) agent->ReportChanges();
-        person.BeginFollowingOperation();
-        world.RunFor(absl::Seconds(2));
-      }
+      RunUnattended(absl::Minutes(1), &world, &person);
       EXPECT_EQ(person.NextCommand(), "");
       const std::string transcript = Transcript(world.history(), SimWorld::Start());
       ASSERT_THAT(transcript, HasSubstr("left out: it is offline"));

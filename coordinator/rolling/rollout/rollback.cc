@@ -57,6 +57,24 @@ std::vector<v1::PartRelease> PartsInstalledByCatchUp(const v1::RolloutSpec& roll
   return parts;
 }
 
+// Returns what all of `nodes` go back to at `target`, or "" if that differs between them.
+std::string CommonContentToRestore(const v1::DrillSpec& rollback, const std::vector<std::string>& nodes,
+                                   const std::string& target) {
+  std::set<std::string> contents;
+  for (const std::string& node : nodes) contents.insert(ContentFor(rollback, node, target));
+  return contents.size() == 1 ? *contents.begin() : "";
+}
+
+// A catch-up finds its release in place if the node has missed the rollback of an earlier attempt. The node then has no
+// previous release of its own, and goes back with `peers`. A part that the node has kept has no digest.
+void UsePreviousReleaseOfPeers(const v1::DrillSpec& rollback, const std::vector<std::string>& peers,
+                               std::vector<v1::PartRelease>* parts) {
+  for (v1::PartRelease& part : *parts) {
+    const std::string previous = CommonContentToRestore(rollback, peers, part.target());
+    if (!part.sha256().empty() && part.sha256() != previous) part.set_before_sha256(previous);
+  }
+}
+
 // If the deployment has taken over an existing lease on the node's server, the node was in quarantine before.
 bool WasInQuarantine(const Operation& rollout, const std::string& node) {
   return rollout.HasSent(v1::ActionIssued::ROLE_TAKE_OVER, node);
@@ -178,6 +196,7 @@ absl::Status CannotGoBackError(const std::string& release) {
 void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later, v1::DrillSpec* back) {
   const std::vector<std::string> changed(back->nodes().begin(), back->nodes().end());
   std::vector<std::string> nodes;
+  std::map<std::string, std::vector<v1::PartRelease>> unchanged;
   // The newest is last, and what a node had before it caught up for the last time counts.
   for (auto one = later.operations().rbegin(); one != later.operations().rend(); ++one) {
     if (FromProto(one->began_at()) < rollout.ended_at) break;
@@ -187,9 +206,19 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
     if (std::count(back->nodes().begin(), back->nodes().end(), node.node()) > 0) continue;
     const std::vector<v1::PartRelease> before =
         PartsInstalledByCatchUp(rollout.spec.rollout(), one->spec().rollout(), node.release());
-    if (!HasChanged(before)) continue;
+    if (!HasChanged(before)) {
+      if (!before.empty()) unchanged.emplace(node.node(), before);
+      continue;
+    }
+    unchanged.erase(node.node());
     AddNodeToRollback(node.node(), before, back);
     nodes.push_back(node.node());
+  }
+  for (auto& [node, parts] : unchanged) {
+    UsePreviousReleaseOfPeers(*back, changed, &parts);
+    if (!HasChanged(parts)) continue;
+    AddNodeToRollback(node, parts, back);
+    nodes.push_back(node);
   }
   KeepUnchangedFirstPart(rollout.spec.rollout(), back);
   // They came to it last, so they go first.

@@ -10,7 +10,7 @@ from half_made import YAML
 from harness import check
 from labkit import examples, wars
 from pacemaker import idle, pcs
-from rollouts import FAILED, PASSED, push, same_everywhere
+from rollouts import FAILED, PASSED, back_of, push, same_everywhere
 from suite import harm
 
 CHANGED = "/root/changed.yaml"
@@ -215,3 +215,28 @@ def test_full_a_virtual_ip_stays_away_from_a_node_in_quarantine(lab):
     finally:
         lab.run(lab.dc(), "pcs", "resource", "delete", "vip")
         idle(lab)
+
+
+def test_full_a_canary_that_misses_the_second_attempt_returns_and_is_rolled_back(lab):
+    before = same_everywhere(lab)
+    node = lab.other_than_dc()
+    lab.harms(harm.STOP)
+    version = f"1.{time.time_ns() // 1_000_000}"
+    # With one of three nodes off and one out, one is left.
+    options = ["--archive", push(lab, wars.counter(version), version), "--min-serving", "1", "--why", "lab test"]
+    first = lab.rollout_in_background(*options, "--canary", node)
+    lab.wait_for_step(first, "DONE", node)
+    lab.must(node, "pcs", "cluster", "stop", timeout=180)
+    try:
+        _ends(lab, first, FAILED)
+        _ends(lab, lab.wait_until("the rollback to begin", lambda: back_of(lab, first), 30), PASSED)
+        _ends(lab, lab.rollout_in_background(*options), PASSED)
+        status = lab.jettyfleet("status").out
+        check("next:" not in status, status)
+    finally:
+        lab.must(node, "pcs", "cluster", "start")
+    lab.wait_until("the node to catch up", lambda: node in lab.serving(), 120)
+    _follow_status(lab, "kept out:", "node back")
+    check(_is_healthy_on_one_release(lab) != before, "nothing was deployed")
+    _succeeds(lab, "rollback", "--why", "lab test")
+    check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
