@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -61,7 +62,8 @@ void JudgeStates(AuditCase* audit) {
     }
   }
   for (const v1::ClusterNodeFact& now : fact.nodes()) {
-    if (now.online() && FindMember(audit->baseline.nodes(), now.name()) == nullptr) {
+    if (!now.online() && absl::c_linear_search(audit->expected.absent, now.name())) continue;
+    if (FindMember(audit->baseline.nodes(), now.name()) == nullptr) {
       audit->findings.Remark(now.name(), "the node joined the cluster during the operation");
     }
   }
