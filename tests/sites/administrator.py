@@ -81,7 +81,8 @@ class Administrator:
 
     def is_misinformed(self) -> str:
         """Asks the site's questions. Empty: every answer is true."""
-        wrong = [untrue(one, self.types("jettyfleet", *one.argv)) for one in self._site.questions]
+        stopped_on = tuple(self._site.stopped_on)
+        wrong = [untrue(one, self.types("jettyfleet", *one.argv), stopped_on) for one in self._site.questions]
         return "; ".join(filter(None, wrong))
 
     def carries_out(self, operation: Operation) -> Answer:

@@ -35,9 +35,11 @@ def true_causes(causes: Sequence[Cause], answer: Answer) -> list[tuple[Cause, st
     return [(cause, lines[0]) for cause, lines in named if lines]
 
 
-def untrue(question: Question, answer: Answer) -> str:
+def untrue(question: Question, answer: Answer, stopped_on: tuple[str, ...] = ()) -> str:
     """Empty if the answer is true of the site."""
-    found = re.search(question.pattern, answer.text)
+    ignored = stopped_on if question.needs_running_jetty else ()
+    lines = [line for line in answer.text.splitlines(keepends=True) if not line.lstrip().startswith(ignored)]
+    found = re.search(question.pattern, "".join(lines))
     if bool(found) == question.is_true:
         return ""
     return f"{answer.typed} says '{found[0]}'" if found else f"{answer.typed} does not say '{question.pattern}'"

@@ -139,6 +139,7 @@ class Question:
     argv: list[str]
     pattern: str
     is_true: bool = True
+    needs_running_jetty: bool = False  # Lines about a node on which a trait stops Jetty do not count.
 
 
 @dataclasses.dataclass
@@ -177,6 +178,7 @@ class Site:
     # For the judge.
     true_causes: list[Cause] = dataclasses.field(default_factory=list)
     questions: list[Question] = dataclasses.field(default_factory=list)
+    stopped_on: list[str] = dataclasses.field(default_factory=list)  # Jetty stops there before the operation.
     pauses_for: str = ""  # The rollout is to pause once, with a reason that matches this pattern.
     waits_for_reboot: list[str] = dataclasses.field(default_factory=list)  # nodes
     may_change: list[str] = dataclasses.field(default_factory=list)  # patterns of facts that others change meanwhile

@@ -116,6 +116,13 @@ class SitesTest(unittest.TestCase):
         self.assertEqual(untrue(Question([], "failed", is_true=False), answer), "status says 'failed'")
         self.assertEqual(untrue(Question([], "weight"), answer), "status does not say 'weight'")
 
+    def test_a_question_about_a_running_jetty_ignores_only_stopped_nodes(self) -> None:
+        answer = Answer("check", 0, "paths\n  node-03  no marker\n")
+        question = Question([], "no marker", is_true=False, needs_running_jetty=True)
+        self.assertEqual(untrue(question, answer, ("node-03",)), "")
+        self.assertEqual(untrue(question, answer, ("node-02",)), "check says 'no marker'")
+        self.assertEqual(untrue(Question([], "no marker"), answer, ("node-03",)), "")
+
     def test_an_operation_does_what_it_was_asked_and_no_more(self) -> None:
         every = list(NODES)
         cases: list[tuple[str, list[str], list[str], list[str], str]] = [

@@ -136,6 +136,7 @@ def standby_left_over(site: Site) -> None:
     """After last month's patches nobody ended a node's standby (oneuptime.com)."""
     node = site.nodes[2]
     site.before_operation.append(Meanwhile(site.nodes[0], f"pcs node standby {node} --wait=60"))
+    site.stopped_on.append(node)
     remedy = Meanwhile(site.nodes[0], f"pcs node unstandby {node}")
     site.true_causes.append(Cause(f"{node}.*standby|standby.*{node}", [remedy]))
     site.questions.append(Question(["status"], f"{node}.*fail", is_true=False))
@@ -148,5 +149,6 @@ def node_health_is_red(site: Site) -> None:
     mark = f"attrd_updater --node {node} --name '#health_disk' --update"
     site.before_resource.append("pcs property set node-health-strategy=migrate-on-red")
     site.before_operation.append(Meanwhile(site.nodes[0], f"{mark} red && sleep 2 && crm_resource --wait"))
+    site.stopped_on.append(node)
     site.true_causes.append(Cause("#health_disk is red", [Meanwhile(site.nodes[0], f"{mark} green")]))
     site.questions.append(Question(["status"], f"{node}.*#health_disk is red"))

@@ -156,7 +156,7 @@ def uploads_in_webapps(site: Site) -> None:
     """Jetty serves a directory in webapps as static files, and the application writes into it."""
     site.jetty.before_chown.append("mkdir -p webapps/uploads; echo picture > webapps/uploads/first.txt")
     site.of_resource.append(f"paths: {{local: [{site.jetty.base}/webapps/uploads]}}")
-    site.questions.append(Question(["check"], "has no marker file", is_true=False))
+    site.questions.append(Question(["check"], "has no marker file", is_true=False, needs_running_jetty=True))
 
 
 @trait(one_of="pushed", only_for=["broken-release"])
