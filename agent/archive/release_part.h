@@ -39,14 +39,14 @@ struct PartRequest {
   v1::TreeRules tree_rules;
 };
 
-// Returns true if the node has to have the release from an earlier time, as in a rollback. Such an action removes
+// Returns true if the node should have the release from an earlier time, as in a rollback. Such an action removes
 // nothing, and has to work on a full disk.
 inline bool IsForKeptRelease(const v1::StageArchive& act) { return act.size() == 0; }
 
 // One action owns the object, and uses it on one thread. Messages are one line.
 class ReleasePart {
  public:
-  // A damaged release is fetched again if the coordinator still has it.
+  // A missing or damaged release is fetched if the coordinator still has it.
   enum class Availability { kReady, kMissing, kDamaged };
 
   virtual ~ReleasePart() = default;

@@ -74,19 +74,21 @@ class Staging {
   absl::StatusOr<Availability> VerifyAndInstall() {
     absl::StatusOr<Availability> availability = Verify();
     if (!availability.ok() || *availability == Availability::kReady) return availability;
-    if (IsForKeptRelease(act_)) {
+    if (IsForKeptRelease(act_) && *availability == Availability::kDamaged) {
       // The part decides whether a damaged release may be used if it cannot be repaired.
-      if (*availability == Availability::kMissing) return availability;
       const absl::Status repaired = FetchAndInstall(/*size=*/0);
       if (!repaired.ok())
         remarks_.push_back(absl::StrCat("the release cannot be unpacked again: ", repaired.message()));
       return availability;
     }
+    // A node that has missed a deployment never had the release that its peers go back to.
+    const absl::StatusOr<uint64_t> size = IsForKeptRelease(act_) ? fetcher_.SizeOf(act_.sha256()) : act_.size();
+    if (!size.ok()) return Availability::kMissing;
     // The mark comes first, so that a release is never taken for one that has served.
     if (*availability == Availability::kMissing) {
       if (absl::Status marked = kept_.MarkAsOnlyStaged(act_.sha256()); !marked.ok()) return marked;
     }
-    if (absl::Status installed = FetchAndInstall(act_.size()); !installed.ok()) return installed;
+    if (absl::Status installed = FetchAndInstall(*size); !installed.ok()) return installed;
     return Availability::kReady;
   }
 

@@ -340,6 +340,29 @@ TEST(Verdict, ACanaryThatWasOffDuringTheSecondAttemptServesAndIsRolledBackWithIt
   EXPECT_EQ(canary.serves, kSimOld);
 }
 
+TEST(Verdict, ANodeThatMissedTwoDeploymentsIsRolledBackWithItsPeersTwice) {
+  SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .has_readmission = true});
+  SimOperator person(&world, v1::ON_FAILURE_ROLLBACK);
+  const auto transcript = [&world] { return Transcript(world.history(), SimWorld::Start()); };
+  world.cluster().StopUnit("node-03");
+  world.cluster().StopCluster("node-03");
+  RunUnattended(absl::Seconds(20), &world, &person);
+  for (const char* command : {"rollout start sim --archive app:2", "rollout start sim --archive app:3"}) {
+    ASSERT_TRUE(person.Run(command).ok()) << transcript();
+    RunUnattended(absl::Minutes(1), &world, &person);
+  }
+  world.cluster().StartCluster("node-03");
+  RunUnattended(absl::Minutes(1), &world, &person);
+  ASSERT_EQ(world.cluster().nodes().at("node-03").serves, kSimCorrected) << transcript();
+
+  for (const char* release : {kSimNew, kSimOld}) {
+    ASSERT_TRUE(person.Run("rollout rollback").ok());
+    RunUnattended(absl::Minutes(1), &world, &person);
+    ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript();
+    EXPECT_EQ(world.cluster().nodes().at("node-03").serves, release);
+  }
+}
+
 TEST(Verdict, ANodeThatWasCutOffDuringItsRollbackReturnsByItself) {
   for (const bool has_check_port : {false, true}) {
     for (const int seconds : {2, 4, 6, 60}) {

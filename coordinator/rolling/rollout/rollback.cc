@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <set>
 
 #include "absl/algorithm/container.h"
@@ -10,6 +11,7 @@
 #include "common/archive/release_kind.h"
 #include "common/proto_time.h"
 #include "common/result_codes.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -42,17 +44,33 @@ void KeepUnchangedFirstPart(const v1::RolloutSpec& undone, v1::DrillSpec* rollba
   }
 }
 
-// Returns the parts of a catch-up's report in which the node got what `rollout` has deployed.
-std::vector<v1::PartRelease> PartsInstalledByCatchUp(const v1::RolloutSpec& rollout, const v1::RolloutSpec& catch_up,
-                                                     const v1::NodeRelease& release) {
+std::set<std::string> DigestsDeployedAfter(absl::Time time, const std::vector<v1::Deployment>& deployments) {
+  std::set<std::string> digests;
+  for (const v1::Deployment& deployment : deployments) {
+    if (FromProto(deployment.ended_at()) <= time) continue;
+    for (const v1::RolloutPart& part : deployment.parts()) digests.insert(part.sha256());
+  }
+  return digests;
+}
+
+// Returns the parts of a catch-up's report in which the node got what `rollout` has deployed, or one of the `newer`
+// releases. None of those counts as the node's previous release.
+std::vector<v1::PartRelease> PartsInstalledByCatchUp(const v1::RolloutSpec& rollout, const std::set<std::string>& newer,
+                                                     const v1::RolloutSpec& catch_up, const v1::NodeRelease& release) {
   const std::vector<v1::RolloutPart> deployed = PartsOf(rollout);
   const std::vector<v1::RolloutPart> installed = PartsOf(catch_up);
   const std::vector<v1::PartRelease> reported = PartsOf(release, catch_up);
   std::vector<v1::PartRelease> parts;
   for (std::size_t i = 0; i < std::min(installed.size(), reported.size()); ++i) {
     const v1::RolloutPart* const wanted = FindBy(deployed, &v1::RolloutPart::target, installed[i].target());
-    if (wanted == nullptr || wanted->sha256() != installed[i].sha256()) continue;
-    parts.emplace_back(reported[i]).set_target(wanted->target());
+    if (wanted == nullptr) continue;
+    const auto is_undone = [&](const std::string& sha256) {
+      return sha256 == wanted->sha256() || newer.contains(sha256);
+    };
+    if (!is_undone(installed[i].sha256())) continue;
+    v1::PartRelease& part = parts.emplace_back(reported[i]);
+    part.set_target(wanted->target());
+    if (is_undone(part.before_sha256())) part.clear_before_sha256();
   }
   return parts;
 }
@@ -65,13 +83,19 @@ std::string CommonContentToRestore(const v1::DrillSpec& rollback, const std::vec
   return contents.size() == 1 ? *contents.begin() : "";
 }
 
-// A catch-up finds its release in place if the node has missed the rollback of an earlier attempt. The node then has no
-// previous release of its own, and goes back with `peers`. A part that the node has kept has no digest.
+// A node that has missed several deployments has an older previous release than `peers`, and one that has missed a
+// rollback has none. It keeps its own only if theirs was never `deployed`, because it cannot fetch that. A part that
+// the catch-up has left alone has no digest.
 void UsePreviousReleaseOfPeers(const v1::DrillSpec& rollback, const std::vector<std::string>& peers,
-                               std::vector<v1::PartRelease>* parts) {
+                               const std::set<std::string>& deployed, std::vector<v1::PartRelease>* parts) {
   for (v1::PartRelease& part : *parts) {
     const std::string previous = CommonContentToRestore(rollback, peers, part.target());
-    if (!part.sha256().empty() && part.sha256() != previous) part.set_before_sha256(previous);
+    if (part.sha256().empty()) continue;
+    if (part.sha256() == previous) {
+      part.clear_before_sha256();
+    } else if (part.before_sha256().empty() || deployed.contains(previous)) {
+      part.set_before_sha256(previous);
+    }
   }
 }
 
@@ -193,7 +217,10 @@ absl::Status CannotGoBackError(const std::string& release) {
                    "more; deploy a corrected version, or restore the database and add --force"));
 }
 
-void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later, v1::DrillSpec* back) {
+void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later,
+                 const std::vector<v1::Deployment>& deployments, v1::DrillSpec* back) {
+  const std::set<std::string> deployed = DigestsDeployedAfter(absl::InfinitePast(), deployments);
+  const std::set<std::string> newer = DigestsDeployedAfter(rollout.ended_at, deployments);
   const std::vector<std::string> changed(back->nodes().begin(), back->nodes().end());
   std::vector<std::string> nodes;
   std::map<std::string, std::vector<v1::PartRelease>> unchanged;
@@ -204,18 +231,22 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
       continue;
     const v1::NodeReport& node = one->nodes(0);
     if (std::count(back->nodes().begin(), back->nodes().end(), node.node()) > 0) continue;
-    const std::vector<v1::PartRelease> before =
-        PartsInstalledByCatchUp(rollout.spec.rollout(), one->spec().rollout(), node.release());
+    // A node that the rollout could have changed, but did not, keeps a newer release.
+    const bool was_serving = absl::c_linear_search(rollout.instance_nodes, node.node());
+    std::vector<v1::PartRelease> before = PartsInstalledByCatchUp(
+        rollout.spec.rollout(), was_serving ? std::set<std::string>() : newer, one->spec().rollout(), node.release());
     if (!HasChanged(before)) {
       if (!before.empty()) unchanged.emplace(node.node(), before);
       continue;
     }
     unchanged.erase(node.node());
+    UsePreviousReleaseOfPeers(*back, changed, deployed, &before);
+    if (!HasChanged(before)) continue;
     AddNodeToRollback(node.node(), before, back);
     nodes.push_back(node.node());
   }
   for (auto& [node, parts] : unchanged) {
-    UsePreviousReleaseOfPeers(*back, changed, &parts);
+    UsePreviousReleaseOfPeers(*back, changed, deployed, &parts);
     if (!HasChanged(parts)) continue;
     AddNodeToRollback(node, parts, back);
     nodes.push_back(node);
@@ -224,6 +255,19 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
   // They came to it last, so they go first.
   nodes.insert(nodes.end(), changed.begin(), changed.end());
   back->mutable_nodes()->Assign(nodes.begin(), nodes.end());
+}
+
+void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back) {
+  const HostView* const dc = DcView(view);
+  const v1::ResourceDescription* const resource = FindResource(view, back->resource());
+  if (dc == nullptr || resource == nullptr) return;
+  const v1::ClusterFact& cluster = dc->report.cluster();
+  const uint32_t available = absl::c_count_if(cluster.nodes(), [&](const v1::ClusterNodeFact& node) {
+    return !IsAway(cluster, node.name()) &&
+           (HoldsInstance(cluster, *resource, node.name()) || absl::c_linear_search(back->nodes(), node.name()));
+  });
+  if (available < 2) return;
+  back->set_min_serving(std::min(back->min_serving(), std::max(resource->min_serving(), available - 1)));
 }
 
 bool WantsRollback(const Operation& rollout) {

@@ -26,8 +26,14 @@ v1::DrillSpec AutomaticRollbackOf(const Operation& rollout);
 // Returns the refusal of a rollback that would remove `release`, which is marked with --cannot-go-back.
 absl::Status CannotGoBackError(const std::string& release);
 
-// Adds nodes that have caught up with any part of `rollout` since it ended. `later`: operations, the newest last.
-void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later, v1::DrillSpec* back);
+// Adds the nodes that have caught up with any part of `rollout` since it ended, or have skipped it for a newer one of
+// `deployments`. The newest operation is last in `later`.
+void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later,
+                 const std::vector<v1::Deployment>& deployments, v1::DrillSpec* back);
+
+// A rollback inherits the `min_serving` of its deployment. If too few nodes are left for that, this lowers it as far as
+// necessary, but not below the value in the current description.
+void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back);
 
 // It ended in a way after which its own spec wants it taken back, and there is something to go back to. Not when an
 // operator ended it: whoever aborts says what comes next.

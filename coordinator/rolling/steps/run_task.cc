@@ -85,8 +85,9 @@ StepResult RenewLeasesOfServers(const NodeRun& run, StepContext* context) {
 
 bool AreAllUnitsStopped(const ClusterView& view, const std::string& node) {
   const HostView* const host = ConnectedNode(view, node);
-  return host != nullptr && absl::c_all_of(host->report.units(),
-                                           [](const v1::UnitFact& unit) { return unit.active_state() == "inactive"; });
+  return host != nullptr && !host->report.units().empty() &&
+         absl::c_all_of(host->report.units(),
+                        [](const v1::UnitFact& unit) { return unit.active_state() == "inactive"; });
 }
 
 // Renews the node's standby and the leases on its servers while the task runs. If they expired, the load balancer would

@@ -374,7 +374,10 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
     return nothing(absl::StrCat("there is nothing to roll back to: ", rollout.id, " has already been rolled back by ",
                                 other.id()));
   }
-  AddCaughtUp(rollout, known, &*spec);
+  if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
+    AddCaughtUp(rollout, known, view->deployments, &*spec);
+    LowerUnreachableMinServing(*view, &*spec);
+  }
   NameConfigurations(&*spec);
   spec->set_who(who);
   spec->set_why(request.why());

@@ -112,7 +112,7 @@ class ArchiveActsTest : public testing::Test {
     service_.content = content;
     return Stage(StageOf(content, keep));
   }
-  // As for going back: it has to lie there.
+  // A rollback does not state the size.
   v1::ActionResult StageKept(const std::string& content) {
     v1::StageArchive act = StageOf(content, 2);
     act.set_size(0);
@@ -269,9 +269,25 @@ TEST_F(ArchiveActsTest, TellsWhatIsInPlaceBeforeAnythingIsChanged) {
   EXPECT_EQ(Stage(new_).archive().in_place_sha256(), Sha256Of(old_));
 }
 
-TEST_F(ArchiveActsTest, WhatIsGoneBackToIsNeverFetched) {
+TEST_F(ArchiveActsTest, ARollbackFetchesAReleaseThatTheNodeNeverHad) {
   WriteBytes(target_, old_);
-  EXPECT_THAT(StageKept(new_), IsRefused("is no longer stored for"));
+  EXPECT_THAT(StageKept("unknown to the coordinator"), IsRefused("is no longer stored for"));
+  EXPECT_THAT(StageKept(new_), testing::AllOf(IsDone(), Moves(new_.size())));
+  EXPECT_THAT(Switch(new_), IsDone());
+  EXPECT_EQ(ReadBytes(target_), new_);
+}
+
+TEST_F(ArchiveActsTest, ARollbackFetchesATreeThatTheNodeNeverHad) {
+  target_ = directory_ / "app";
+  kind_ = v1::RELEASE_KIND_TREE;
+  service_.content = Pack("a.tgz", {{"app-2/version", "2"}});
+  EXPECT_THAT(StageKept(service_.content), testing::AllOf(IsDone(), Moves(service_.content.size())));
+  EXPECT_THAT(Switch(service_.content), IsDone());
+  EXPECT_EQ(ReadBytes(directory_ / "app/version"), "2");
+}
+
+TEST_F(ArchiveActsTest, ARollbackDoesNotFetchAKeptRelease) {
+  WriteBytes(target_, old_);
   EXPECT_THAT(StageKept(old_), testing::AllOf(IsDone(), Moves(0)));
   EXPECT_THAT(Stage(new_), IsDone());
   EXPECT_THAT(Switch(new_), IsDone());

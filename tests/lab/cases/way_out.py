@@ -240,3 +240,36 @@ def test_full_a_canary_that_misses_the_second_attempt_returns_and_is_rolled_back
     check(_is_healthy_on_one_release(lab) != before, "nothing was deployed")
     _succeeds(lab, "rollback", "--why", "lab test")
     check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
+
+
+@contextlib.contextmanager
+def _switched_off(lab, node):
+    """Stops the cluster on the node, and afterwards waits until the node has caught up."""
+    lab.harms(harm.STOP)
+    lab.must(node, "pcs", "cluster", "stop", timeout=180)
+    try:
+        yield
+    finally:
+        lab.must(node, "pcs", "cluster", "start")
+    lab.wait_until("the node to catch up", lambda: node in lab.serving(), 120)
+
+
+def test_full_a_node_that_misses_two_deployments_is_rolled_back_with_its_peers(lab):
+    before = same_everywhere(lab)
+    with _switched_off(lab, lab.other_than_dc()):
+        # With one of three nodes off and one out, one is left.
+        first, second = (_ends(lab, _begin(lab, wars.counter, "--min-serving", "1"), PASSED)["spec"]["rollout"]["sha256"]
+                         for _ in range(2))
+    check(_is_healthy_on_one_release(lab) == second, "the node did not catch up")
+    for release in (first, before):
+        _succeeds(lab, "rollback", "--why", "lab test")
+        check(_is_healthy_on_one_release(lab) == release, f"the nodes did not go back to {release}")
+
+
+def test_full_a_rollback_without_a_node_goes_by_the_lowered_min_serving(lab):
+    before = same_everywhere(lab)
+    _ends(lab, _begin(lab, wars.counter), PASSED)
+    with _described(lab, lambda text: text.replace("min_serving: 2", "min_serving: 1")):
+        with _switched_off(lab, lab.other_than_dc()):
+            _succeeds(lab, "rollback", "--why", "lab test")
+        check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")

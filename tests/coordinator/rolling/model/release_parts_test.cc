@@ -180,7 +180,7 @@ TEST(ReleasePartsTest, ANodeThatCaughtUpGoesBackWithAllParts) {
   const Operation rollout = OperationFrom(WithConfiguration(), Noon());
   for (const bool also_archive : {true, false}) {
     absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
-    AddCaughtUp(rollout, CaughtUp(also_archive), &*back);
+    AddCaughtUp(rollout, CaughtUp(also_archive), /*deployments=*/{}, &*back);
     EXPECT_THAT(back->nodes(), ElementsAre("node-03", "node-02", "node-01"));
     EXPECT_EQ(ContentFor(*back, "node-03", "/srv/app.war"), also_archive ? kBefore2 : kRolledOut);
     EXPECT_EQ(ContentFor(*back, "node-03", "/etc/jetty9"), kConfigurationBefore);

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -276,6 +277,26 @@ TEST(Rollback, ItsIdFollowsFromTheRollouts) {
   const std::string id = FollowingRollbackId("ro-20261123-174201-ab12");
   EXPECT_EQ(id, "ro-20261123-174201-ab12-back");
   EXPECT_TRUE(IsOperationId(id));
+}
+
+TEST(RollbackTest, MinServingIsLoweredOnlyIfNecessaryAndAllowedByTheDescription) {
+  const auto min_serving = [](uint32_t described, bool is_node_offline) {
+    ClusterView view = HealthyView();
+    view.description.mutable_resources(0)->set_min_serving(described);
+    for (auto& [name, host] : view.nodes) {
+      for (v1::ClusterNodeFact& node : *host.report.mutable_cluster()->mutable_nodes()) {
+        if (node.name() == "node-03") node.set_online(!is_node_offline);
+      }
+    }
+    v1::DrillSpec rollback;
+    rollback.set_resource(view.description.resources(0).name());
+    rollback.set_min_serving(2);
+    LowerUnreachableMinServing(view, &rollback);
+    return rollback.min_serving();
+  };
+  EXPECT_EQ(min_serving(/*described=*/1, /*is_node_offline=*/true), 1);
+  EXPECT_EQ(min_serving(/*described=*/2, /*is_node_offline=*/true), 2);
+  EXPECT_EQ(min_serving(/*described=*/1, /*is_node_offline=*/false), 2);
 }
 
 }  // namespace
