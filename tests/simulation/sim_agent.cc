@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -123,7 +124,8 @@ void SimAgent::EndInSilence() {
     SimBackend* const backend = balancers_->Find(host_, server.front());
     if (backend != nullptr) {
       const bool is_bad = cluster_->node(server.back()).archive == kSimNew && cluster_->bad_archives.contains(kSimNew);
-      if (is_bad && backend->leases().contains(server.back()) && backend->application() == nullptr) {
+      if (is_bad && backend->leases().contains(server.back()) && backend->application() == nullptr &&
+          !was_disconnected_in_outage_) {
         history_->Add(events_->WallNow(), HistoryEvent::kUnverified).host = server.back();
       }
       backend->EndLease(server.back());
@@ -141,6 +143,10 @@ void SimAgent::Disconnect() {
   AwaitSilence();
   if (!connected_) return;
   connected_ = false;
+  was_disconnected_in_outage_ = absl::c_none_of(cluster_->nodes(), [this](const auto& node) {
+    return absl::c_all_of(balancers_->BackendsOf(),
+                          [&node](const SimBackend* backend) { return backend->InRotation(node.first); });
+  });
   if (peer_ != nullptr) peer_->OnDisconnected(host_);
 }
 
