@@ -213,7 +213,11 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
     do_all_failing_listen = do_all_failing_listen && PortsBound(view.nodes.at(node), *resource) == v1::ANSWER_YES;
   }
   const bool do_references_fail = old_nodes > 0 ? does_old_node_fail : std::ssize(failing) == in_rotation;
-  const bool is_majority = do_references_fail && std::ssize(failing) * 2 > in_rotation;
+  // An outage of a shared service does not close Jetty's port, but a release that crashes does.
+  const bool have_updated_nodes_crashed = old_nodes == 0 && absl::c_all_of(failing, [&](const std::string& node) {
+                                            return PortsBound(view.nodes.at(node), *resource) == v1::ANSWER_NO;
+                                          });
+  const bool is_majority = do_references_fail && !have_updated_nodes_crashed && std::ssize(failing) * 2 > in_rotation;
   site_condition_.AddFailingMajority(is_majority ? failing : std::vector<std::string>(), now);
   for (NodeComparison& comparison : comparisons_) {
     const HostView* const host = ConnectedNode(view, comparison.node());
