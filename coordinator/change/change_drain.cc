@@ -65,6 +65,18 @@ bool IsReleased(const Lease& lease) {
          undo->issued_at >= lease.acts.back()->issued_at;
 }
 
+// An undo has to wait for the drain's answer, and a driver may need longer than kUndoTimeout for either.
+absl::Time UndoDeadline(absl::Time undo_began_at, const ChangeTurn& turn) {
+  const auto end_of = [](const IssuedAction* action) { return std::min(action->ended_at, action->ReplyDeadline()); };
+  absl::Time deadline = undo_began_at + kUndoTimeout;
+  for (const Lease& lease : LeasesOf(turn.book)) {
+    if (!lease.at_balancer() || !CheckConnected(turn.view, lease.host).ok()) continue;
+    deadline = std::max(deadline, end_of(lease.acts.back()) + kUndoTimeout);
+    if (!lease.undos.empty()) deadline = std::max(deadline, end_of(lease.undos.front()));
+  }
+  return deadline;
+}
+
 std::string WhyNotReleased(const Lease& lease, const ClusterView& view) {
   if (const absl::Status connected = CheckConnected(view, lease.host); !connected.ok()) {
     return std::string(connected.message());
@@ -125,7 +137,7 @@ std::optional<absl::Status> ChangeDrain::Drain(ChangeTurn* turn) {
 
 std::optional<absl::Status> ChangeDrain::Undo(bool until_checked, ChangeTurn* turn) {
   undo_began_at_ = std::min(undo_began_at_, turn->now);
-  const bool gives_up = turn->now - undo_began_at_ >= kUndoTimeout;
+  const bool gives_up = turn->now >= UndoDeadline(undo_began_at_, *turn);
   // An undo that has failed is repeated, so the failure ends nothing.
   ReportAnswers(turn).IgnoreError();
   std::vector<std::string> in_force;

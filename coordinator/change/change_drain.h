@@ -50,9 +50,9 @@ class ChangeDrain {
   // could not be sent, and Internal if one failed or its outcome is unknown.
   std::optional<absl::Status> Drain(ChangeTurn* turn);
 
-  // Ends this change's leases on the node's servers, each independently of the others. It gives up after 20 s, because
-  // the leases also expire. With `until_checked`, the load balancer checks the application before it sends clients
-  // there.
+  // Ends this change's leases on the node's servers, each independently of the others. It gives up after 20 s, or later
+  // if a driver is still at work, because the leases also expire. With `until_checked`, the load balancer checks the
+  // application before it sends clients there.
   std::optional<absl::Status> Undo(bool until_checked, ChangeTurn* turn);
 
   const std::string& node() const { return node_; }

@@ -52,6 +52,7 @@ constexpr uint64_t kSeedsThatFailed[] = {
     1300005443, 1300009473, 1300016428, 1300017562, 1300019216, 1300020809, 1300021900, 1300023644,
     1300018705, 1300024251, 1300037282, 1300041300, 1300049624, 1300024731, 1400000405, 1400001118,
     1400007765, 1400010388, 1400012360, 1400016415, 1400016560};
+constexpr uint64_t kChangeSeedsThatFailed[] = {1400027787};
 
 // A series of seeds has a function that draws a setup, and a share of the number of schedules.
 struct Series {
@@ -183,6 +184,9 @@ TEST(Simulation, NoSeedThatHasFailedFailsAgain) {
   Totals totals;
   for (const uint64_t seed : kSeedsThatFailed) {
     AddRun(kOperations, seed, RunSetup(kOperations.setup_of(seed), /*show=*/false), &totals);
+  }
+  for (const uint64_t seed : kChangeSeedsThatFailed) {
+    AddRun(kChanges, seed, RunSetup(kChanges.setup_of(seed), /*show=*/false), &totals);
   }
   for (const auto& [seed, failure] : totals.failures) ADD_FAILURE() << failure;
 }
