@@ -258,11 +258,11 @@ def test_full_a_node_that_misses_two_deployments_is_rolled_back_with_its_peers(l
     before = same_everywhere(lab)
     with _switched_off(lab, lab.other_than_dc()):
         # With one of three nodes off and one out, one is left.
-        first, second = (_ends(lab, _begin(lab, wars.counter, "--min-serving", "1"), PASSED)["spec"]["rollout"]["sha256"]
-                         for _ in range(2))
+        reports = [_ends(lab, _begin(lab, wars.counter, "--min-serving", "1"), PASSED) for _ in range(2)]
+    first, second = (report["spec"]["rollout"]["sha256"] for report in reports)
     check(_is_healthy_on_one_release(lab) == second, "the node did not catch up")
     for release in (first, before):
-        _succeeds(lab, "rollback", "--why", "lab test")
+        _succeeds(lab, "rollout", "rollback", "--why", "lab test")
         check(_is_healthy_on_one_release(lab) == release, f"the nodes did not go back to {release}")
 
 
