@@ -93,8 +93,7 @@ class ConfigurationPart final : public ReleasePart {
  private:
   // Returns the configuration with this node's values, if this node's settings allow it.
   absl::StatusOr<v1::ConfigurationSet> ReadAllowed() {
-    absl::StatusOr<v1::ConfigurationSet> set = deployed_.store().Read(sha256_);
-    if (set.ok()) set = deployed_.Rendered(*set);
+    absl::StatusOr<v1::ConfigurationSet> set = deployed_.FilesToInstall(sha256_);
     if (!set.ok()) return set;
     const absl::Status allowed =
         jettyfleet::CheckAllowed(unit_, deployed_.store().target(), *set, places_.configuration_below);

@@ -104,7 +104,34 @@ absl::Status ConfigurationStore::SetLedger(v1::ConfigurationLedger ledger) const
   return WriteJsonFile(absl::StrCat(folder_, "/ledger.json"), ledger);
 }
 
-absl::Status ConfigurationStore::Remove(const std::string& sha256) const { return RemoveFile(PathOf(sha256)); }
+std::string ConfigurationStore::SiteFilesPath(const std::string& sha256) const {
+  return absl::StrCat(folder_, "/", sha256, ".site");
+}
+
+absl::StatusOr<v1::ConfigurationSet> ConfigurationStore::SiteFiles(const std::string& sha256) const {
+  const absl::StatusOr<std::string> content = ReadSmallFile(SiteFilesPath(sha256), kLargestConfigurationBytes);
+  if (absl::IsNotFound(content.status())) return v1::ConfigurationSet();
+  if (!content.ok()) return content.status();
+  absl::StatusOr<v1::ConfigurationSet> files = ParseConfiguration(*content);
+  if (files.ok()) return files;
+  return absl::DataLossError(absl::StrCat(SiteFilesPath(sha256), " is damaged; remove it to go on without the copies ",
+                                          "of your own files in ", target_));
+}
+
+absl::Status ConfigurationStore::SetSiteFiles(const std::string& sha256, const v1::ConfigurationSet& files) const {
+  if (files.files().empty()) return RemoveFile(SiteFilesPath(sha256));
+  const std::string content = SerializeConfiguration(files);
+  if (content.size() > kLargestConfigurationBytes) {
+    return absl::FailedPreconditionError(absl::StrCat("the files that this version replaces in ", target_,
+                                                      " are too large to keep for a rollback; move them away"));
+  }
+  return ReplaceFile(SiteFilesPath(sha256), content);
+}
+
+absl::Status ConfigurationStore::Remove(const std::string& sha256) const {
+  if (absl::Status removed = RemoveFile(SiteFilesPath(sha256)); !removed.ok()) return removed;
+  return RemoveFile(PathOf(sha256));
+}
 
 std::vector<std::string> ConfigurationStore::List() const {
   std::set<std::pair<absl::Time, std::string>, std::greater<>> by_time;

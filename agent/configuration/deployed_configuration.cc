@@ -3,6 +3,7 @@
 #include <optional>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
@@ -147,7 +148,36 @@ absl::StatusOr<DeployedConfiguration::Version> DeployedConfiguration::Read(const
   if (!pushed.ok()) return pushed.status();
   absl::StatusOr<v1::ConfigurationSet> rendered = Rendered(*pushed);
   if (!rendered.ok()) return rendered.status();
+  const absl::StatusOr<v1::ConfigurationSet> site_files = store_.SiteFiles(sha256);
+  if (!site_files.ok()) return site_files.status();
+  const absl::StatusOr<std::vector<std::string>> gone = GoneWith(*rendered);
+  if (!gone.ok()) return gone.status();
+  for (const v1::ConfigurationFile& file : site_files->files()) {
+    if (absl::c_linear_search(*gone, file.path())) *rendered->add_files() = file;
+  }
   return Version{*std::move(pushed), *std::move(rendered)};
+}
+
+absl::StatusOr<v1::ConfigurationSet> DeployedConfiguration::FilesToInstall(const std::string& sha256) const {
+  absl::StatusOr<Version> version = Read(sha256);
+  if (!version.ok()) return version.status();
+  return std::move(version->rendered);
+}
+
+absl::Status DeployedConfiguration::SaveSiteFiles(const v1::ConfigurationSet& next) const {
+  const absl::StatusOr<v1::ConfigurationLedger> ledger = store_.Ledger();
+  if (!ledger.ok()) return ledger.status();
+  // Before the first version, HashInPlace keeps all files.
+  if (ledger->sha256().empty()) return absl::OkStatus();
+  const absl::StatusOr<v1::ConfigurationSet> found = FilesAsTheyAre(next);
+  if (!found.ok()) return found.status();
+  v1::ConfigurationSet site_files;
+  site_files.set_verbatim(true);
+  for (const v1::ConfigurationFile& file : found->files()) {
+    const auto is_same = [&file](const v1::LedgerFile& installed) { return installed.path() == file.path(); };
+    if (absl::c_none_of(ledger->files(), is_same)) *site_files.add_files() = file;
+  }
+  return store_.SetSiteFiles(ledger->sha256(), site_files);
 }
 
 absl::Status DeployedConfiguration::Prepare(const std::string& sha256) {
@@ -156,6 +186,7 @@ absl::Status DeployedConfiguration::Prepare(const std::string& sha256) {
   const v1::ConfigurationSet& set = version->rendered;
   absl::StatusOr<v1::ConfigurationLedger> ledger = store_.Ledger();
   if (!ledger.ok()) return ledger.status();
+  if (absl::Status saved = SaveSiteFiles(set); !saved.ok()) return saved;
   // Of an interrupted one: Put would take them for its own.
   if (absl::Status dropped = tree_.DropLeftovers(); !dropped.ok()) return dropped;
   std::vector<std::string> made(ledger->folders().begin(), ledger->folders().end());
@@ -175,7 +206,7 @@ absl::Status DeployedConfiguration::Prepare(const std::string& sha256) {
 }
 
 void DeployedConfiguration::Abandon(const std::string& sha256) const {
-  const absl::StatusOr<v1::ConfigurationSet> set = store_.Read(sha256);
+  const absl::StatusOr<v1::ConfigurationSet> set = FilesToInstall(sha256);
   if (!set.ok()) return;
   // What stays is written over by the next one.
   for (const v1::ConfigurationFile& file : set->files()) tree_.DropNext(file.path()).IgnoreError();
@@ -188,7 +219,8 @@ absl::Status DeployedConfiguration::Note(const std::string& sha256, const Versio
   if (!ledger.ok()) return ledger.status();
   ledger->set_sha256(sha256);
   ledger->clear_files();
-  for (int i = 0; i < version.rendered.files_size(); ++i) {
+  // The site's files come last, and belong to the site again.
+  for (int i = 0; i < version.pushed.files_size(); ++i) {
     v1::LedgerFile* const file = ledger->add_files();
     file->set_path(version.rendered.files(i).path());
     file->set_sha256(Sha256Hex(version.rendered.files(i).content()));
@@ -199,7 +231,9 @@ absl::Status DeployedConfiguration::Note(const std::string& sha256, const Versio
 
 absl::Status DeployedConfiguration::Adopt(const std::string& sha256) {
   const absl::StatusOr<Version> version = Read(sha256);
-  return version.ok() ? Note(sha256, *version) : version.status();
+  if (!version.ok()) return version.status();
+  if (absl::Status saved = SaveSiteFiles(version->rendered); !saved.ok()) return saved;
+  return Note(sha256, *version);
 }
 
 absl::Status DeployedConfiguration::Put(const std::string& sha256) {

@@ -44,6 +44,10 @@ class ConfigurationStore {
   absl::StatusOr<v1::ConfigurationLedger> Ledger() const;
   absl::Status SetLedger(v1::ConfigurationLedger ledger) const;
 
+  // The site had these files of its own beside that version, until the next version took them over.
+  absl::StatusOr<v1::ConfigurationSet> SiteFiles(const std::string& sha256) const;
+  absl::Status SetSiteFiles(const std::string& sha256, const v1::ConfigurationSet& files) const;
+
   absl::Status Remove(const std::string& sha256) const;
   // Returns the digests of the versions. The one that was kept last comes first.
   std::vector<std::string> List() const;
@@ -52,6 +56,7 @@ class ConfigurationStore {
   ConfigurationStore(std::string folder, std::string target) : folder_(std::move(folder)), target_(std::move(target)) {}
 
   std::string PathOf(const std::string& sha256) const;
+  std::string SiteFilesPath(const std::string& sha256) const;
 
   std::string folder_;
   std::string target_;
@@ -104,8 +109,9 @@ class DeployedConfiguration {
 
   ConfigurationStore& store() { return store_; }
 
-  // As this node gets them: its own values in place of ${node} and ${address}.
-  absl::StatusOr<v1::ConfigurationSet> Rendered(v1::ConfigurationSet set) const;
+  // Returns the version's files with this node's values for ${node} and ${address}. They are followed by the site's
+  // files that a later version has taken over, so that a rollback restores those and does not remove them.
+  absl::StatusOr<v1::ConfigurationSet> FilesToInstall(const std::string& sha256) const;
 
   // The digest of what is in place: of a version that was put there and has not been touched since, else of the files
   // as they are, which are kept to go back to. `next`: also the files that it has count.
@@ -133,6 +139,8 @@ class DeployedConfiguration {
     v1::ConfigurationSet pushed;
     v1::ConfigurationSet rendered;
   };
+  absl::StatusOr<v1::ConfigurationSet> Rendered(v1::ConfigurationSet set) const;
+  absl::Status SaveSiteFiles(const v1::ConfigurationSet& next) const;
   absl::StatusOr<Version> Read(const std::string& sha256) const;
   absl::Status Note(const std::string& sha256, const Version& version);
   absl::StatusOr<v1::ConfigurationSet> FilesAsTheyAre(const v1::ConfigurationSet& next) const;

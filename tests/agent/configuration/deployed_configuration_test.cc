@@ -104,6 +104,42 @@ TEST_F(DeployedConfigurationTest, WhatWasThereBeforeComesBack) {
   EXPECT_EQ(about.st_mode & 0777, 0604u);
 }
 
+TEST_F(DeployedConfigurationTest, ARollbackRestoresAFileThatALaterVersionHasTakenOver) {
+  Write("site.ini", "by hand for ${node}");
+  const std::string first = Push({{"a", "1"}});
+  Put(first);
+  Put(Push({{"a", "2"}, {"new", "2"}, {"site.ini", "pushed"}}));
+  Put(first);
+  EXPECT_EQ(Read("site.ini"), "by hand for ${node}");
+  EXPECT_EQ(Read("new"), "(none)");
+  EXPECT_EQ(*Open().HashInPlace({}), first);
+  Put(Push({{"a", "3"}}));
+  EXPECT_EQ(Read("site.ini"), "by hand for ${node}");
+}
+
+TEST_F(DeployedConfigurationTest, ANewVersionRemovesAFileThatWasTakenOverAndTwoRollbacksRestoreIt) {
+  Write("site.ini", "by hand");
+  const std::string first = Push({{"a", "1"}});
+  const std::string second = Push({{"a", "1"}, {"site.ini", "by hand"}});
+  Put(first);
+  ASSERT_TRUE(Open().Adopt(second).ok());
+  Put(Push({{"a", "3"}}));
+  EXPECT_EQ(Read("site.ini"), "(none)");
+  Put(second);
+  Put(first);
+  EXPECT_EQ(Read("site.ini"), "by hand");
+}
+
+TEST_F(DeployedConfigurationTest, AFileThatTheSiteHasRemovedDoesNotComeBack) {
+  Write("site.ini", "by hand");
+  const std::string first = Push({{"a", "1"}});
+  const std::string second = Push({{"a", "2"}, {"site.ini", "pushed"}});
+  for (const std::string& version : {first, second, first}) Put(version);
+  ASSERT_TRUE(std::filesystem::remove(base_ + "/site.ini"));
+  for (const std::string& version : {second, first}) Put(version);
+  EXPECT_EQ(Read("site.ini"), "(none)");
+}
+
 TEST_F(DeployedConfigurationTest, AnInterruptedPutIsCompletedByTheNext) {
   Put(Push({{"a", "1"}, {"b", "1"}}));
   const std::string next = Push({{"a", "2"}, {"b", "2"}});

@@ -106,6 +106,28 @@ def test_full_a_jetty_that_opens_ports_by_options_gets_its_configuration(lab):
     check(_configurations(lab) == before, "the rollback left something")
 
 
+def test_full_a_rollback_restores_a_file_that_the_second_version_took_over(lab):
+    before = _configurations(lab)
+    node, own = lab.other_than_dc(), f"{lab.settings.places.jetty_settings}/start.d/own.ini"
+
+    def deploy(path):
+        archive = pushed_with(lab, write(path, "jetty.httpConfig.sendServerVersion=false"), of=node)
+        rollout = lab.rollout_in_background("--archive", archive, "--node", node, "--why", "lab test")
+        report = lab.wait_for_end(rollout, 300)
+        check(report["state"] == PASSED, str(report))
+        return rollout
+    first = deploy("start.d/more.ini")
+    lab.write(node, own, "# by hand")
+    try:
+        for rollout in (deploy("start.d/own.ini"), first):
+            back = lab.jettyfleet("rollout", "rollback", rollout, "--why", "lab test", timeout=400)
+            check(back.code == 0, str(back))
+            check(lab.must(node, "cat", own).strip() == "# by hand", f"{own} was not restored")
+    finally:
+        lab.must(node, "rm", "-f", own)
+    check(_configurations(lab) == before, "the rollback left something")
+
+
 def test_full_what_only_a_start_shows_ends_at_the_canary(lab):
     before = _configurations(lab)
     canary = lab.other_than_dc()
