@@ -429,6 +429,8 @@ void ApplicationTrafficWatch::CompareNodes(const Operation& operation, const Tra
     // Open pages that poll with a lost session gather on the nodes that were updated first. Among nodes with the same
     // release, their 4xx would look like a fault of those nodes.
     compared.judges_lost_session_statuses = kind != Peers::kUpdatedNodes || IsInLatestGroup(operation, own->first);
+    // A broken node answers 5xx even where a healthy one would answer 3xx or 4xx.
+    if (kind == Peers::kOldNodes && AwaitsRepairs(operation)) compared.judges_lost_session_statuses = false;
     compared.moves_sessions = is_any_out && HasSessions();
     comparison.Add(compared);
     of_release.Add(comparison.EvidenceOnRelease(own->second.counts));
@@ -442,7 +444,7 @@ void ApplicationTrafficWatch::CompareReleases(const Operation& operation, const 
   common.peers = groups.old_nodes.sum.counts;
   common.least_share = static_cast<double>(groups.updated_nodes.serving) / common.serving_nodes;
   // Lost sessions gather on the updated nodes, so these statuses can only be added up where no client has a session.
-  common.judges_lost_session_statuses = !HasSessions();
+  common.judges_lost_session_statuses = !HasSessions() && !AwaitsRepairs(operation);
   release_->Add(common);
   NodeComparison& latest = comparisons_.back();
   if (comparisons_.size() > 1 && !release_->problem().empty()) {
