@@ -90,8 +90,10 @@ void CatchUpHeldBackNodes(HoldContext* context) {
   }
 }
 
+void ForgetCatchUps(const std::string& node, HoldState* state) { ForgetFinishedRequests(CatchUpPrefix(node), state); }
+
 bool RetryCatchUp(const std::string& node, HoldContext* context) {
-  ForgetFinishedRequests(CatchUpPrefix(node), &context->state());
+  ForgetCatchUps(node, &context->state());
   const std::vector<HeldBackNode> held_back = NodesToCatchUp(context->view);
   return FindBy(held_back, &HeldBackNode::node, node) != nullptr;
 }

@@ -11,6 +11,9 @@ namespace jettyfleet {
 
 void CatchUpHeldBackNodes(HoldContext* context);
 
+// Lets the node's next catch-up begin without the pause that follows an earlier one.
+void ForgetCatchUps(const std::string& node, HoldState* state);
+
 // Ends the wait after a catch-up that did not help. Returns false if the node is not waiting for one.
 bool RetryCatchUp(const std::string& node, HoldContext* context);
 

@@ -3,6 +3,7 @@
 #include "absl/algorithm/container.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/readmission/deployments.h"
+#include "coordinator/readmission/held_back.h"
 #include "coordinator/readmission/installations.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/node_task.h"
@@ -224,6 +225,10 @@ void ApplyOperation(const Operation& operation, const ClusterView& view, absl::T
   if (operation.end.has_value()) {
     state->record.set_last_operation_id(operation.id);
     if (operation.end->state() == v1::OPERATION_STATE_PASSED) VerifyReleasesAgain(state);
+    // Even a refused rollout may have removed the release attributes of the nodes that it left out.
+    if (operation.policy.release == Policy::Release::kNew || operation.policy.release == Policy::Release::kPrevious) {
+      for (const std::string& node : operation.absent_nodes) ForgetCatchUps(node, state);
+    }
     return;
   }
   state->operation.id = operation.id;

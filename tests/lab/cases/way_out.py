@@ -273,3 +273,21 @@ def test_full_a_rollback_without_a_node_goes_by_the_lowered_min_serving(lab):
         with _switched_off(lab, lab.other_than_dc()):
             _succeeds(lab, "rollback", "--why", "lab test")
         check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
+
+
+def test_full_refused_deployments_do_not_keep_a_node_out_after_its_standby(lab):
+    before = same_everywhere(lab)
+    node = lab.other_than_dc()
+    lab.harms(harm.STOP)
+
+    def has_release_attribute():
+        return before in lab.must(lab.dc(), "pcs", "node", "attribute", node)
+    pcs(lab, "node", "standby", node, "--wait=120")
+    try:
+        for _ in range(2):
+            _ends(lab, _begin(lab, wars.counter), "OPERATION_STATE_REFUSED")
+            lab.wait_until("the node to catch up", has_release_attribute, 60)
+            lab.wait_until("the catch-up to end", lambda: "running:" not in lab.jettyfleet("status").out, 60)
+    finally:
+        pcs(lab, "node", "unstandby", node)
+    check(_is_healthy_on_one_release(lab) == before, "a release was deployed")
