@@ -96,7 +96,8 @@ absl::Status SimOperator::RollBack(std::string id) {
     return absl::FailedPreconditionError("it has been undone");
   absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, earlier);
   if (!spec.ok()) return spec.status();
-  AddCaughtUp(rollout, operations, world_->coordinator().view().deployments, &*spec);
+  AddCaughtUp(rollout, operations, world_->coordinator().view().deployments, {kSimNew, kSimCorrected, kSimNewPart},
+              &*spec);
   LowerUnreachableMinServing(world_->coordinator().view(), &*spec);
   return Begin(*std::move(spec));
 }

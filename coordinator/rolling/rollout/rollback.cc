@@ -84,16 +84,16 @@ std::string CommonContentToRestore(const v1::DrillSpec& rollback, const std::vec
 }
 
 // A node that has missed several deployments has an older previous release than `peers`, and one that has missed a
-// rollback has none. It keeps its own only if theirs was never `deployed`, because it cannot fetch that. A part that
+// rollback has none. It keeps its own only if theirs is not `stored`, because it cannot fetch that. A part that
 // the catch-up has left alone has no digest.
 void UsePreviousReleaseOfPeers(const v1::DrillSpec& rollback, const std::vector<std::string>& peers,
-                               const std::set<std::string>& deployed, std::vector<v1::PartRelease>* parts) {
+                               const std::set<std::string>& stored, std::vector<v1::PartRelease>* parts) {
   for (v1::PartRelease& part : *parts) {
     const std::string previous = CommonContentToRestore(rollback, peers, part.target());
     if (part.sha256().empty()) continue;
     if (part.sha256() == previous) {
       part.clear_before_sha256();
-    } else if (part.before_sha256().empty() || deployed.contains(previous)) {
+    } else if (part.before_sha256().empty() || stored.contains(previous)) {
       part.set_before_sha256(previous);
     }
   }
@@ -218,8 +218,8 @@ absl::Status CannotGoBackError(const std::string& release) {
 }
 
 void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later,
-                 const std::vector<v1::Deployment>& deployments, v1::DrillSpec* back) {
-  const std::set<std::string> deployed = DigestsDeployedAfter(absl::InfinitePast(), deployments);
+                 const std::vector<v1::Deployment>& deployments, const std::set<std::string>& stored,
+                 v1::DrillSpec* back) {
   const std::set<std::string> newer = DigestsDeployedAfter(rollout.ended_at, deployments);
   const std::vector<std::string> changed(back->nodes().begin(), back->nodes().end());
   std::vector<std::string> nodes;
@@ -240,13 +240,13 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
       continue;
     }
     unchanged.erase(node.node());
-    UsePreviousReleaseOfPeers(*back, changed, deployed, &before);
+    UsePreviousReleaseOfPeers(*back, changed, stored, &before);
     if (!HasChanged(before)) continue;
     AddNodeToRollback(node.node(), before, back);
     nodes.push_back(node.node());
   }
   for (auto& [node, parts] : unchanged) {
-    UsePreviousReleaseOfPeers(*back, changed, deployed, &parts);
+    UsePreviousReleaseOfPeers(*back, changed, stored, &parts);
     if (!HasChanged(parts)) continue;
     AddNodeToRollback(node, parts, back);
     nodes.push_back(node);

@@ -3,6 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_ROLLOUT_ROLLBACK_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,9 +28,10 @@ v1::DrillSpec AutomaticRollbackOf(const Operation& rollout);
 absl::Status CannotGoBackError(const std::string& release);
 
 // Adds the nodes that have caught up with any part of `rollout` since it ended, or have skipped it for a newer one of
-// `deployments`. The newest operation is last in `later`.
+// `deployments`. The newest operation is last in `later`, and `stored` has the digests that nodes can fetch.
 void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& later,
-                 const std::vector<v1::Deployment>& deployments, v1::DrillSpec* back);
+                 const std::vector<v1::Deployment>& deployments, const std::set<std::string>& stored,
+                 v1::DrillSpec* back);
 
 // A rollback inherits the `min_serving` of its deployment. If too few nodes are left for that, this lowers it as far as
 // necessary, but not below the value in the current description.

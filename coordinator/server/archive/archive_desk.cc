@@ -105,6 +105,17 @@ void ArchiveDesk::Release(const std::string& operation_id) {
   loop_.Post([this, operation_id] { held_.erase(operation_id); });
 }
 
+std::set<std::string> ArchiveDesk::StoredDigests() const {
+  const absl::MutexLock lock(&mutex_);
+  return stored_digests_;
+}
+
+void ArchiveDesk::PublishStoredDigests() {
+  const absl::MutexLock lock(&mutex_);
+  stored_digests_.clear();
+  for (const v1::ArchiveEntry& entry : table_.index().entries()) stored_digests_.insert(entry.sha256());
+}
+
 std::string ArchiveDesk::HolderOf(const std::string& sha256) const {
   for (const auto& [operation, held] : held_) {
     if (held.sha256s.contains(sha256)) return operation;
@@ -250,6 +261,7 @@ absl::StatusOr<v1::PushArchiveResponse> ArchiveDesk::Name(const ArchivePush& pus
   // Only a tree needs its kind stored, so an earlier version can read the table as long as there is none.
   if (ReleaseKindOf(named) != v1::RELEASE_KIND_TREE) named.clear_kind();
   const absl::Status bound = table_.Bind(named, push.reuses_version());
+  PublishStoredDigests();
   if (!bound.ok()) {
     Collect();
     return bound;
@@ -307,6 +319,7 @@ absl::StatusOr<v1::RemoveArchiveResponse> ArchiveDesk::Remove(const v1::RemoveAr
   v1::RemoveArchiveResponse response;
   *response.mutable_removed() = *entry;
   if (absl::Status unbound = table_.Unbind(request.name(), request.version()); !unbound.ok()) return unbound;
+  PublishStoredDigests();
   record_(JournalLine(response.removed(), "removed", who, request.why()));
   LogInfo(absl::StrCat(Words(response.removed()), " was removed by ", who, ": ", absl::CHexEscape(request.why())));
   if (!table_.RefersTo(response.removed().sha256())) {

@@ -14,6 +14,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/string_view.h"
+#include "absl/synchronization/mutex.h"
 #include "common/archive/part_file.h"
 #include "common/clock.h"
 #include "coordinator/archive/archive_table.h"
@@ -65,7 +66,9 @@ class ArchiveDesk {
         store_(store),
         table_(table),
         record_(std::move(record)),
-        verifier_(archive_loop, clock, store) {}
+        verifier_(archive_loop, clock, store) {
+    PublishStoredDigests();
+  }
 
   CoreLoop& loop() { return loop_; }
 
@@ -76,6 +79,8 @@ class ArchiveDesk {
   // Hold of the same operation named is held no more. Agents of `cluster` may fetch it meanwhile; empty: nobody may.
   void Hold(const std::string& operation_id, const std::string& cluster, std::vector<std::string> sha256s);
   void Release(const std::string& operation_id);
+  // Returns the digests of all pushed versions. It may be called on any thread.
+  std::set<std::string> StoredDigests() const;
 
   // How much of a content is there. AlreadyExists: the name stands for another one. ResourceExhausted: no room.
   void PreparePush(const v1::PreparePushRequest& request, Done<v1::PreparePushResponse> done);
@@ -102,6 +107,7 @@ class ArchiveDesk {
   std::string HolderOf(const std::string& sha256) const;
   bool IsFor(const std::string& cluster, const std::string& sha256) const;
   void Collect();
+  void PublishStoredDigests();
   void AnswerPart(const v1::PreparePushRequest& request, const Done<v1::PreparePushResponse>& done);
   absl::StatusOr<v1::PushArchiveResponse> Accept(ArchivePush& push, const absl::StatusOr<std::string>& found);
   absl::StatusOr<v1::PushArchiveResponse> Name(const ArchivePush& push);
@@ -117,6 +123,8 @@ class ArchiveDesk {
     std::set<std::string> sha256s;
   };
   std::map<std::string, Held> held_;  // by operation
+  mutable absl::Mutex mutex_;
+  std::set<std::string> stored_digests_ ABSL_GUARDED_BY(mutex_);
 };
 
 }  // namespace jettyfleet

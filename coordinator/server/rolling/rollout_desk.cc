@@ -375,7 +375,7 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
                                 other.id()));
   }
   if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
-    AddCaughtUp(rollout, known, view->deployments, &*spec);
+    AddCaughtUp(rollout, known, view->deployments, archives_.StoredDigests(), &*spec);
     LowerUnreachableMinServing(*view, &*spec);
   }
   NameConfigurations(&*spec);

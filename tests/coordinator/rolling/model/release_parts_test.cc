@@ -180,11 +180,27 @@ TEST(ReleasePartsTest, ANodeThatCaughtUpGoesBackWithAllParts) {
   const Operation rollout = OperationFrom(WithConfiguration(), Noon());
   for (const bool also_archive : {true, false}) {
     absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
-    AddCaughtUp(rollout, CaughtUp(also_archive), /*deployments=*/{}, &*back);
+    AddCaughtUp(rollout, CaughtUp(also_archive), /*deployments=*/{}, /*stored=*/{}, &*back);
     EXPECT_THAT(back->nodes(), ElementsAre("node-03", "node-02", "node-01"));
     EXPECT_EQ(ContentFor(*back, "node-03", "/srv/app.war"), also_archive ? kBefore2 : kRolledOut);
     EXPECT_EQ(ContentFor(*back, "node-03", "/etc/jetty9"), kConfigurationBefore);
   }
+}
+
+TEST(ReleasePartsTest, ANodeThatCaughtUpGetsThePreviousReleaseOfItsPeersOnlyIfThatIsStored) {
+  const Operation rollout = OperationFrom(WithConfiguration(), Noon());
+  const std::string older(64, '9');
+  v1::ListOperationsResponse later = CaughtUp(/*also_archive=*/false);
+  v1::NodeRelease* const release = later.mutable_operations(0)->mutable_nodes(0)->mutable_release();
+  release->set_sha256(kConfiguration);
+  release->set_before_sha256(older);
+  const auto restored = [&](const std::string& stored) {
+    v1::DrillSpec back = *RollbackOf(rollout);
+    AddCaughtUp(rollout, later, /*deployments=*/{}, {stored}, &back);
+    return ContentFor(back, "node-03", "/etc/jetty9");
+  };
+  EXPECT_EQ(restored(kConfigurationBefore), kConfigurationBefore);
+  EXPECT_EQ(restored(kConfiguration), older);
 }
 
 }  // namespace
