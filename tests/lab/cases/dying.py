@@ -55,10 +55,14 @@ def test_full_one_that_dies_after_it_has_passed_goes_back_at_the_first_try(lab):
     """On every node, one after the other, and again and again; and one node is off by then."""
     before = same_everywhere(lab)
     lab.harms(harm.errors(60))  # all instances may be dead at once
+    # The lab's own min_serving would let no serving node leave while another is off.
+    margin = ("--min-serving", str(len(lab.nodes) - 2))
+    began = time.monotonic()
     rollout = lab.rollout_in_background("--archive", push(lab, wars.ends_jetty(_version(), after_s=90)), "--bake", "0s",
-                                        "--baseline", "1s", "--why", "lab test")
+                                        "--baseline", "1s", *margin, "--why", "lab test")
     report = lab.wait_for_end(rollout, 400)
     if report["state"] == FAILED:  # on a slow lab the first dies while the last is visited
+        check(time.monotonic() - began > 90, f"it failed before its time: {report['reason']}")
         _ends(lab, rollout)
     else:
         check(report["state"] == PASSED, str(report))
