@@ -57,9 +57,11 @@ def test_full_one_that_dies_after_it_has_passed_goes_back_at_the_first_try(lab):
     lab.harms(harm.errors(60))  # all instances may be dead at once
     # The lab's own min_serving would let no serving node leave while another is off.
     margin = ("--min-serving", str(len(lab.nodes) - 2))
+    version = _version()
+    archive = push(lab, wars.ends_jetty(version, after_s=90), version)
     began = time.monotonic()
-    rollout = lab.rollout_in_background("--archive", push(lab, wars.ends_jetty(_version(), after_s=90)), "--bake", "0s",
-                                        "--baseline", "1s", *margin, "--why", "lab test")
+    rollout = lab.rollout_in_background("--archive", archive, "--bake", "0s", "--baseline", "1s", *margin,
+                                        "--why", "lab test")
     report = lab.wait_for_end(rollout, 400)
     if report["state"] == FAILED:  # on a slow lab the first dies while the last is visited
         check(time.monotonic() - began > 90, f"it failed before its time: {report['reason']}")
