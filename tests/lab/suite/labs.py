@@ -14,14 +14,7 @@ from suite.worker import NoLab, Try
 LAB = CASES.parent / "lab"
 START_S, DOWN_S = 1500.0, 120.0  # The first lab of a shape may have to make its root file system.
 TEST_S, LONG_TEST_S = 900.0, 5400.0
-YEAR_TEST_S = 7200.0  # Two year tests that share two cores need about as long as LONG_TEST_S.
 ATTEMPTS = 2
-
-
-def _time_limit(test: Test) -> float:
-    if test.name.startswith("year."):
-        return YEAR_TEST_S
-    return LONG_TEST_S if ".test_full_" in test.name else TEST_S
 
 
 class SuiteLab:
@@ -47,7 +40,7 @@ class SuiteLab:
 
     def run(self, test: Test, number: int) -> Try:
         began, since = time.monotonic(), time.time()
-        limit = _time_limit(test)
+        limit = LONG_TEST_S if ".test_full_" in test.name else TEST_S
         code, output = self._processes.run(
             [str(CASES / "run.py"), "--name", self.name, "--test", test.name, "--seed", str(test.seed)], limit)
         self.bare = False
