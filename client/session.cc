@@ -81,6 +81,9 @@ std::string Explain(const grpc::Status& status, const Settings& settings) {
                           settings.insecure
                               ? "it runs without TLS too (--insecure)"
                               : absl::StrCat(CertificateSource(settings), " is for the same fleet (--certs)"));
+    case grpc::CANCELLED:
+      return absl::StrCat("the coordinator ", settings.coordinator,
+                          " cancelled the request, as it does while it stops; check that it is running");
     case grpc::DEADLINE_EXCEEDED:
       if (HasStoppedWaiting(status)) {
         return absl::StrCat(what,
@@ -127,6 +130,11 @@ ExitCode FailWith(const Console& console, absl::string_view line, ExitCode code)
 }
 
 ExitCode FailUsage(const Console& console, absl::string_view line) { return FailWith(console, line, kExitUsage); }
+
+bool IsCoordinatorUnavailable(const grpc::Status& status) {
+  // A gRPC server that is shutting down cancels the calls that still arrive on open connections.
+  return status.error_code() == grpc::UNAVAILABLE || status.error_code() == grpc::CANCELLED;
+}
 
 Session::Session(const Settings& settings, const Console& console) : settings_(settings), console_(console) {}
 

@@ -40,6 +40,10 @@ ExitCode FailWith(const Console& console, absl::string_view line, ExitCode code)
 // The same of what somebody typed, or of a file on this host, and the exit code for that.
 ExitCode FailUsage(const Console& console, absl::string_view line);
 
+// Returns true if a call failed because the coordinator is unreachable, not ready or stopping, so that a later attempt
+// may succeed. A caller that can cancel its own call has to check for that first.
+bool IsCoordinatorUnavailable(const grpc::Status& status);
+
 // Owned by the function that runs a command; one thread.
 class Session {
  public:

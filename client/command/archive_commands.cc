@@ -160,8 +160,7 @@ grpc::Status ArchiveUpload::Push(v1::PushHeader header, v1::PushArchiveResponse*
   header.set_kind(archive_.kind);
   for (int attempt = 1;; ++attempt) {
     const grpc::Status status = Attempt(header, response);
-    const bool broken =
-        status.error_code() == grpc::StatusCode::UNAVAILABLE || status.error_code() == grpc::StatusCode::ABORTED;
+    const bool broken = IsCoordinatorUnavailable(status) || status.error_code() == grpc::StatusCode::ABORTED;
     if (!broken || attempt == kMostAttempts) return status;
     pause_(attempt + 1);
   }

@@ -61,7 +61,7 @@ void PrintReport(Session& session, const CheckArguments& arguments, const v1::Ch
 }
 
 bool MayComeBack(const grpc::Status& status) {
-  return status.error_code() == grpc::UNAVAILABLE || status.error_code() == grpc::DEADLINE_EXCEEDED ||
+  return IsCoordinatorUnavailable(status) || status.error_code() == grpc::DEADLINE_EXCEEDED ||
          status.error_code() == grpc::RESOURCE_EXHAUSTED;
 }
 

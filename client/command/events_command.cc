@@ -92,7 +92,7 @@ ExitCode RunEvents(Session& session, const Arguments& arguments) {
     if (interrupts.interrupted()) return kExitYes;
     connected = connected || came;
     if (came) told = false;
-    const bool lost = status.ok() || status.error_code() == grpc::UNAVAILABLE;
+    const bool lost = status.ok() || IsCoordinatorUnavailable(status);
     if (!lost || !connected) return session.Fail(status);
     if (!told) PrintError(session.console(), "lost the connection to the coordinator; retrying");
     told = true;

@@ -51,7 +51,7 @@ std::optional<ExitCode> FollowOperation(Session& session, InterruptWatch& interr
         session.ReadWhile(&FleetStub::WatchOperation, request, absl::InfiniteDuration(), show, &interrupts);
     if (HasEnded(last->state()) || !wants_more) return std::nullopt;
     if (interrupts.interrupted()) return Detach(session, *last, last->id().empty() ? operation.id : last->id());
-    const bool gone = status.ok() || status.error_code() == grpc::UNAVAILABLE || status.error_code() == grpc::CANCELLED;
+    const bool gone = status.ok() || IsCoordinatorUnavailable(status);
     if (!gone || (last->id().empty() && !operation.is_known)) return session.Fail(status);
     if (has_heard) {
       lost_at = absl::Now();

@@ -67,7 +67,7 @@ grpc::Status StartRolloutInTurn(Session& session, InterruptWatch& interrupts, v1
     for (;;) {
       request.set_waits(absl::Now() < end);
       const grpc::Status status = session.Call(&FleetStub::StartRollout, request, response);
-      if (status.error_code() == grpc::UNAVAILABLE) {
+      if (IsCoordinatorUnavailable(status)) {
         if (!request.waits() || absl::Now() - heard_at > kMayBeAway) return status;
       } else if (ParseRefusalCode(status.error_details()) == v1::RESULT_CODE_NOT_ITS_TURN) {
         heard_at = absl::Now();

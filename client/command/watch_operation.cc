@@ -83,7 +83,7 @@ ExitCode WatchFleet(Session& session, InterruptWatch& interrupts, const std::str
         if (!session.json()) console.out << "\n" << RenderFleet(operation, console.colour) << std::flush;
         return ExitCodeOf(operation);
       }
-    } else if (got.error_code() != grpc::UNAVAILABLE || last.id().empty() || absl::Now() - heard_at > kMayBeAway) {
+    } else if (!IsCoordinatorUnavailable(got) || last.id().empty() || absl::Now() - heard_at > kMayBeAway) {
       return session.Fail(got);
     }
     if (interrupts.Sleep(kLookAgain)) return Detach(session, {}, id);

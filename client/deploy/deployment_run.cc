@@ -62,7 +62,7 @@ grpc::Status DeploymentRun::Retry(absl::Duration longest, const std::function<gr
   const absl::Time end = absl::Now() + session_.settings().timeout.value_or(longest);
   for (bool is_first = true;; is_first = false) {
     const grpc::Status status = call();
-    if (status.error_code() != grpc::UNAVAILABLE || absl::Now() >= end) return status;
+    if (!IsCoordinatorUnavailable(status) || absl::Now() >= end) return status;
     if (is_first) PrintError(session_.console(), "the coordinator cannot be reached; retrying");
     std::optional<InterruptWatch> own;
     if (session_.PauseBeforeRetry(interrupts_.has_value() ? *interrupts_ : own.emplace(), kLookAgain)) return status;

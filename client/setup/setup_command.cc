@@ -139,7 +139,7 @@ grpc::Status DescribeNewCluster(Session& session, const SetupArguments& argument
   const absl::Time end = absl::Now() + kFirstReports;
   for (;;) {
     const grpc::Status status = session.Call(&FleetStub::Describe, request, response, kLongestDescribe);
-    if (status.error_code() != grpc::UNAVAILABLE || absl::Now() >= end) return status;
+    if (!IsCoordinatorUnavailable(status) || absl::Now() >= end) return status;
     absl::SleepFor(absl::Seconds(1));
   }
 }

@@ -46,6 +46,9 @@ class FakeFleetService final : public v1::FleetService::Service {
   // So many times, whoever asks for the status is told that another operation has the cluster, and until then none
   // starts.
   int busy_looks = 0;
+  // So many calls end as they do while the coordinator stops.
+  int cancelled_status_calls = 0;
+  int cancelled_rollout_starts = 0;
   // The cluster on which no rollout would be taken.
   std::string refuses_plan_of;
   v1::RollbackRolloutRequest rolled_back;
@@ -73,6 +76,7 @@ class FakeFleetService final : public v1::FleetService::Service {
   // One cluster a page, where pages are asked for.
   grpc::Status GetStatus(grpc::ServerContext*, const v1::GetStatusRequest* request,
                          v1::GetStatusResponse* response) override {
+    if (cancelled_status_calls-- > 0) return {grpc::CANCELLED, "CANCELLED"};
     *response = cluster_status;
     if (busy_looks > 0) {
       --busy_looks;
@@ -142,6 +146,7 @@ class FakeFleetService final : public v1::FleetService::Service {
   }
   grpc::Status StartRollout(grpc::ServerContext*, const v1::StartRolloutRequest* request,
                             v1::StartRolloutResponse* response) override {
+    if (cancelled_rollout_starts-- > 0) return {grpc::CANCELLED, "CANCELLED"};
     started_rollout = *request;
     rollouts_started_on.push_back(request->spec().cluster());
     response->set_operation_id("ro-1");
