@@ -78,6 +78,11 @@ def _tell_haproxy(lab, command):
     return lab.must("lb-01", "sh", "-c", f"echo '{command}' | socat - {lab.settings.places.haproxy_socket}")
 
 
+def _set_server(lab, node, setting):
+    error = _tell_haproxy(lab, f"set server jetty/{node} {setting}")
+    check(not error.strip(), error)
+
+
 def _is_in_rotation(lab, node):
     servers = _tell_haproxy(lab, "show stat").splitlines()
     return "MAINT" not in next(line for line in servers if line.startswith(f"jetty,{node},"))
@@ -121,9 +126,11 @@ def test_full_a_release_that_has_failed_its_test_stays_out_and_is_rolled_back(la
         check(_causes(lab) == {node: "FAILED_TEST"}, str(lab.jettyfleet("status")))
         restored = lab.jettyfleet("route", "restore", node, "--why", "lab test")
         check("in quarantine" in restored.out + restored.err and not _is_in_rotation(lab, node), str(restored))
-        error = _tell_haproxy(lab, f"set server jetty/{node} state ready")
-        check(not error.strip(), error)
+        # The quarantine looks only at the state. With weight 0, this step does not itself send clients to the node.
+        _set_server(lab, node, "weight 0")
+        _set_server(lab, node, "state ready")
         lab.wait_until("the server to be taken out again", lambda: not _is_in_rotation(lab, node), 10)
+        _set_server(lab, node, "weight 100%")
         _follow_status(lab, "paused:", "rollout rollback")
         resumed = lab.jettyfleet("rollout", "resume", rollout)
         check(resumed.code != 0 and "cannot be resumed" in resumed.err, str(resumed))
