@@ -200,7 +200,8 @@ class Lab:
     def dc(self, ask=None):
         """As `ask` has it, or the first node that can tell: one may be off."""
         for node in [ask] if ask else self.nodes:
-            for line in self.run(node, "crmadmin", "-D").out.splitlines():
+            # A node that has just booted may never answer a request from before it joined the cluster.
+            for line in self.run(node, "crmadmin", f"--timeout={5 * self._slower}s", "-D").out.splitlines():
                 if ":" in line:
                     return line.rsplit(":", 1)[1].strip().split()[0]
         raise Failure("crmadmin names no DC")
