@@ -15,6 +15,7 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
@@ -79,6 +80,21 @@ v1::NodesPlanned BuildNodePlan(const std::set<std::string>& targets, const std::
   return plan;
 }
 
+// Returns true if Pacemaker is starting an instance, or may be about to. A plan without that instance would fail the
+// safety checks as soon as it runs. Repairs do not wait, because Pacemaker restarts a broken instance again and again.
+bool ShouldAwaitStarts(const StepContext& context) {
+  const v1::ClusterFact& fact = context.dc->report.cluster();
+  if (context.op.policy.nodes == Policy::Nodes::kExactlyAsSpecified) return false;
+  if (!BrokenNodes(fact, *context.resource).empty()) return false;
+  for (const v1::ResourceDescription& resource : context.view.description.resources()) {
+    if (resource.name() != context.resource->name() && !context.op.policy.empties_node) continue;
+    for (const v1::InstanceFact* instance : InstancesOf(fact, resource)) {
+      if (instance->role() == "Starting" || (!IsStarted(*instance) && fact.idle() == v1::ANSWER_NO)) return true;
+    }
+  }
+  return false;
+}
+
 StepResult PlanNodes(StepContext* context) {
   const Operation& operation = context->op;
   if (operation.planned) return StepResult::Done();
@@ -89,12 +105,16 @@ StepResult PlanNodes(StepContext* context) {
   }
   const absl::Time since = std::max(operation.began_at, operation.resumed_at);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll, since);
+  const absl::Time deadline = since + FromProto(operation.spec.gate_deadline());
   if (context->dc == nullptr || context->dc->fresh.cluster < since) {
-    const absl::Time deadline = since + FromProto(operation.spec.gate_deadline());
     context->WakeAt(deadline);
     return context->now < deadline
                ? StepResult::Waiting("a DC with quorum")
                : StepResult::Failed(v1::RESULT_CODE_QUORUM_AT_RISK, "there is currently no DC with quorum");
+  }
+  if (context->now < deadline && ShouldAwaitStarts(*context)) {
+    context->WakeAt(deadline);
+    return StepResult::Waiting("Pacemaker to finish its transition").Until(deadline);
   }
   const std::vector<std::string> in_maintenance = NodesInManualMaintenance(*context);
   const absl::StatusOr<std::set<std::string>> targets = ChooseTargetNodes(in_maintenance, *context);

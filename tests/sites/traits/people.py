@@ -128,6 +128,15 @@ def agent_installed_again(site: Site) -> None:
     site.before_operation.append(Meanwhile(site.nodes[-1], reinstall))
 
 
+@trait(not_with={"init-script": "an init script has no unit of its own to say it in"})
+def node_is_still_starting(site: Site) -> None:
+    """A node has just left standby. Its Jetty answers, but its unit still fills a cache when the operation begins."""
+    flag, node = "/run/cache-is-cold", site.runs_on[0]
+    site.jetty.service.append(f"ExecStartPost=+/bin/sh -c 'if rm {flag} 2>/dev/null; then sleep 25; fi'")
+    restart = f"pcs node standby --wait; touch {flag}; pcs node unstandby; sleep 12"
+    site.before_operation.append(Meanwhile(node, restart))
+
+
 @trait()
 def description_from_a_template(site: Site) -> None:
     """A template wrote the description, with a merge key, an empty list, and a duration in Pacemaker's spelling."""

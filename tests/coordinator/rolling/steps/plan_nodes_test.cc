@@ -41,5 +41,32 @@ std::vector<DecideCase> CasesInARollout() {
 
 INSTANTIATE_TEST_SUITE_P(PlanNodesInARollout, Decides, testing::ValuesIn(CasesInARollout()), CaseName);
 
+std::vector<DecideCase> CasesDuringATransition() {
+  const Records drill = {Began(), LockIssued(), EndedWith(kLock, v1::ActionResult::OUTCOME_DONE)};
+  Records rollout = PlannedOnly();
+  rollout.pop_back();
+  const auto starting = [](ClusterView* view) { Dc(view)->mutable_instances(2)->set_role("Starting"); };
+  const auto busy = [](ClusterView* view) { Dc(view)->set_idle(v1::ANSWER_NO); };
+  const auto stopped = [](ClusterView* view) { TakeInstance(view, 2); };
+  const auto both = [](auto first, auto second) {
+    return [=](ClusterView* view) {
+      first(view);
+      second(view);
+    };
+  };
+  return {
+      {"waits_for_a_starting_instance", drill, starting, kNow, ""},
+      {"waits_for_an_instance_that_may_start", drill, both(stopped, busy), kNow, ""},
+      {"plans_after_the_deadline", drill, starting, kLater, "plan\n"},
+      {"plans_if_all_instances_run", drill, busy, kNow, "plan\n"},
+      {"plans_if_an_instance_stays_stopped", drill, stopped, kNow, "plan\n"},
+      {"a_rollout_waits", rollout, both(Admitted, starting), kNow, ""},
+      {"a_repair_does_not_wait", rollout, both(Die, starting), kNow, "plan\n"},
+      {"a_rollback_does_not_wait", Back(rollout), both(Admitted, starting), kNow, "plan\n"},
+  };
+}
+
+INSTANTIATE_TEST_SUITE_P(PlanNodesDuringATransition, Decides, testing::ValuesIn(CasesDuringATransition()), CaseName);
+
 }  // namespace
 }  // namespace jettyfleet
