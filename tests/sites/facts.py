@@ -89,7 +89,7 @@ def processes(lab: Lab, site: Site) -> dict[str, str]:
 
     def look(node: str) -> str:
         return str(
-            lab.run(node, "systemctl", "show", "-P", "ActiveEnterTimestampMonotonic", site.jetty.unit).out.strip()
+            lab.run(node, "systemctl", "show", "-P", "InactiveExitTimestampMonotonic", site.jetty.unit).out.strip()
         )
 
     return {node: look(node) for node in site.runs_on}

@@ -135,6 +135,12 @@ def node_is_still_starting(site: Site) -> None:
     site.jetty.service.append(f"ExecStartPost=+/bin/sh -c 'if rm {flag} 2>/dev/null; then sleep 25; fi'")
     restart = f"pcs node standby --wait; touch {flag}; pcs node unstandby; sleep 12"
     site.before_operation.append(Meanwhile(node, restart))
+    # The facts from before the operation are read during the start, so its end shows as a change.
+    started = len(set(site.runs_on) - set(site.stopped_on))
+    site.may_change += [
+        rf"^- ({node}: Jetty's unit is disabled activating|\S+ is started {started - 1} times)$",
+        rf"^\+ ({node}: Jetty's unit is disabled active|\S+ is started {started} times)$",
+    ]
 
 
 @trait()
