@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/coordinator/fleet/editable_view.h"
 #include "tests/simulation/calm.h"
@@ -193,6 +194,22 @@ TEST(FeatureInvariants, TheVirtualAddressLeavesFirst) {
     for (auto& [name, node] : view->nodes) node.report.mutable_cib()->clear_primitives();
   };
   EXPECT_THAT(ViolationsOfCalmRun(setup), Contains(HasSubstr("while it has the virtual IP")));
+}
+
+TEST(FeaturesTogether, ADrillPassesAlthoughItsFaultsMeetTransitions) {
+  for (const v1::Scenario scenario : {v1::SCENARIO_SLOW_STOP, v1::SCENARIO_UNIT_KILL, v1::SCENARIO_UNIT_FREEZE,
+                                      v1::SCENARIO_PEER_PARTITION, v1::SCENARIO_NODE_CRASH}) {
+    SimSetup setup = {.scenario = scenario};
+    setup.trouble.fault_meets_transition = 75;
+    SimWorld world(setup);
+    world.Run();
+    SCOPED_TRACE(v1::Scenario_Name(scenario));
+    EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), IsEmpty());
+    EXPECT_EQ(world.outcome(), v1::OPERATION_STATE_PASSED);
+    EXPECT_TRUE(absl::c_any_of(world.history().events(), [](const HistoryEvent& event) {
+      return event.record.action_ended().result().in_transition();
+    }));
+  }
 }
 
 TEST(FeatureInvariants, ARolloutTriesToNarrowTheRuleBeforeItPasses) {

@@ -65,7 +65,9 @@ Result SimFaults::Gate(const v1::Action& action) const {
   });
   if (!locked) return Make(Result::OUTCOME_REFUSED, "the operation does not hold the lock");
   if (!node.member || !cluster_->HasQuorum(host_)) return Make(Result::OUTCOME_REFUSED, "no quorum");
-  if (!action.also_in_transition() && !cluster_->IsIdleFor(host_)) {
+  const bool meets_transition =
+      trouble_->fault_meets_transition > 0 && chance_->Percent(trouble_->fault_meets_transition);
+  if (!action.also_in_transition() && (meets_transition || !cluster_->IsIdleFor(host_))) {
     Result refused = Make(Result::OUTCOME_REFUSED, "the cluster is in transition");
     refused.set_in_transition(true);
     return refused;

@@ -14,6 +14,8 @@ struct Trouble {
   int agent_dies = 0;  // between two steps of an act
   int undo_fails = 0;  // of a fault; its timer tries again
   int task_fails = 10;  // by itself, which is no trouble of ours
+  // A short Pacemaker transition begins just before a fault, which no drill may fail for.
+  int fault_meets_transition = 0;
 };
 
 }  // namespace jettyfleet

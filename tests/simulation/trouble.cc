@@ -405,6 +405,8 @@ Trouble AnyTrouble(Chance* chance) {
   trouble.act_fails = chance->Below(5);
   trouble.agent_dies = chance->Below(3);
   trouble.undo_fails = chance->Below(5);
+  // This draws no number of its own, so that the seeds that once failed keep their sites.
+  trouble.fault_meets_transition = trouble.act_hangs == 4 ? 50 : 0;
   return trouble;
 }
 

@@ -24,8 +24,8 @@ bool IsFailureHandledByStep(const IssuedAction& issued) {
     return true;
   // A smoke test that could not run is retried, or left out if nobody has described it.
   if (action.has_run_smoke_test()) return true;
-  // A `pcs resource cleanup` that was refused during a Pacemaker transition is sent again when the cluster is idle.
-  if (action.has_cleanup_resource() && issued.result.in_transition()) return true;
+  // A fault or a cleanup that was refused during a Pacemaker transition is sent again when the cluster is idle.
+  if ((IsFault(action) || action.has_cleanup_resource()) && issued.result.in_transition()) return true;
   // A fencing request that timed out has not failed: the agent stopped waiting, but the cluster goes on fencing.
   return action.has_fence_node() && issued.result.outcome() == v1::ActionResult::OUTCOME_TIMED_OUT;
 }

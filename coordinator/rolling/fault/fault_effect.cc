@@ -1,5 +1,7 @@
 #include "coordinator/rolling/fault/fault_effect.h"
 
+#include <algorithm>
+#include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -14,7 +16,7 @@ namespace {
 
 // Returns when the fault began, by the node's own clock if its answer says so, or InfiniteFuture if none was sent.
 absl::Time FaultBeganAt(const NodeRun& run, const StepContext& context) {
-  const std::vector<const IssuedAction*> attempts = context.op.Attempts(ActPurpose(context.op, run));
+  const std::vector<const IssuedAction*> attempts = ActAttempts(context.op, run);
   if (attempts.empty()) return absl::InfiniteFuture();
   const IssuedAction& first = *attempts.front();
   return first.ended && first.result.has_began_at() ? FromProto(first.result.began_at()) : first.issued_at;
@@ -53,14 +55,24 @@ bool DoNodeReportsShowFault(const NodeRun& run, const HostView& host, absl::Time
 }
 
 bool IsFaultInjected(const NodeRun& run, const StepContext& context) {
-  const IssuedAction* const last = context.op.LastAttempt(ActPurpose(context.op, run));
-  if (last == nullptr) return false;
-  return last->Answered(v1::ActionResult::OUTCOME_DONE) || IsFaultObserved(run, last->issued_at, context);
+  const std::vector<const IssuedAction*> attempts = ActAttempts(context.op, run);
+  if (attempts.empty()) return false;
+  const IssuedAction& last = *attempts.back();
+  return last.Answered(v1::ActionResult::OUTCOME_DONE) || IsFaultObserved(run, last.issued_at, context);
 }
 
 bool WasUnrepeatableFaultAttempted(const NodeRun& run, const StepContext& context) {
-  const IssuedAction* const last = context.op.LastAttempt(ActPurpose(context.op, run));
-  return last != nullptr && last->ended && context.op.policy.may_fence && !TraitsOf(context.op.spec).leased_on_node;
+  if (!context.op.policy.may_fence || TraitsOf(context.op.spec).leased_on_node) return false;
+  const std::vector<const IssuedAction*> attempts = ActAttempts(context.op, run);
+  return !attempts.empty() && attempts.back()->ended;
+}
+
+Goal JudgeFaultGoal(const Operation& operation, const std::string& purpose, absl::Time fresh, bool seen) {
+  const Goal goal = JudgeGoal(operation, purpose, fresh, seen);
+  const IssuedAction* const last = operation.LastAttempt(purpose);
+  const bool met_transition = last != nullptr && last->result.in_transition();
+  const bool is_observed_since = met_transition && fresh >= std::max(last->ended_at, operation.resumed_at);
+  return goal == Goal::kWaiting && is_observed_since ? Goal::kIssue : goal;
 }
 
 bool IsInstanceKeptOffNodeByFault(const NodeRun& run, const StepContext& context) {

@@ -92,6 +92,12 @@ std::string PurposeOn(const Operation& operation, const std::string& node, absl:
 
 std::string ActPurpose(const Operation& operation, const NodeRun& run) { return PurposeOn(operation, run.node, "act"); }
 
+std::vector<const IssuedAction*> ActAttempts(const Operation& operation, const NodeRun& run) {
+  std::vector<const IssuedAction*> attempts = operation.Attempts(ActPurpose(operation, run));
+  std::erase_if(attempts, [](const IssuedAction* attempt) { return attempt->result.in_transition(); });
+  return attempts;
+}
+
 bool IsOperationId(const std::string& id) {
   return !id.empty() && id.size() <= 40 && std::all_of(id.begin(), id.end(), [](char c) {
     return absl::ascii_islower(c) || absl::ascii_isdigit(c) || c == '-';

@@ -153,6 +153,10 @@ std::string PurposeOn(const Operation& operation, const std::string& node, absl:
 // Returns the prefix of the ids of the action that evicts the node or injects its fault.
 std::string ActPurpose(const Operation& operation, const NodeRun& run);
 
+// Returns the attempts at that action, oldest first. Those that an agent refused during a Pacemaker transition are left
+// out, because they had no effect and are sent again.
+std::vector<const IssuedAction*> ActAttempts(const Operation& operation, const NodeRun& run);
+
 // Returns true if `id` can be part of a lease's id: at most 40 lower-case letters, digits and dashes.
 bool IsOperationId(const std::string& id);
 

@@ -40,7 +40,7 @@ bool WasDc(const Operation& operation, const NodeRun& run) {
 
 // Returns when the node's eviction or fault was first requested, or InfinitePast if it was not.
 absl::Time ActedAt(const Operation& operation, const NodeRun& run) {
-  const auto attempts = operation.Attempts(ActPurpose(operation, run));
+  const auto attempts = ActAttempts(operation, run);
   return attempts.empty() ? absl::InfinitePast() : attempts.front()->issued_at;
 }
 

@@ -43,7 +43,7 @@ StepResult InjectFault(const NodeRun& run, StepContext* context) {
   // A retry normally waits for a new report from the node. There is no such wait if the node is disconnected, or if the
   // fault must not be retried.
   const absl::Time observed_at = host == nullptr || is_spent ? context->now : host->fresh.units;
-  const Goal goal = JudgeGoal(context->op, purpose, observed_at, is_spent || IsFaultInjected(run, *context));
+  const Goal goal = JudgeFaultGoal(context->op, purpose, observed_at, is_spent || IsFaultInjected(run, *context));
   if (goal == Goal::kMet) return StepResult::Done();
   if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose);
   if (host == nullptr) return StepResult::Waiting("the node's agent to connect");

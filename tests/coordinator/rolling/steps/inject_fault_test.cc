@@ -94,6 +94,12 @@ std::vector<DecideCase> CasesWithAFault() {
 
 INSTANTIATE_TEST_SUITE_P(InjectFaultWithAFault, Decides, testing::ValuesIn(CasesWithAFault()), CaseName);
 
+std::vector<v1::JournalRecord> RefusedInTransition(v1::Scenario scenario) {
+  std::vector<v1::JournalRecord> records = Acted(scenario, v1::ActionResult::OUTCOME_REFUSED);
+  records.back().mutable_action_ended()->mutable_result()->set_in_transition(true);
+  return records;
+}
+
 std::vector<DecideCase> CasesWithANodeLoss() {
   constexpr auto kCrash = v1::SCENARIO_NODE_CRASH;
   constexpr auto kCut = v1::SCENARIO_PEER_PARTITION;
@@ -131,6 +137,12 @@ std::vector<DecideCase> CasesWithANodeLoss() {
        "enter node-01 LEAVE\n"},
       {"a_refused_fencing_stops_it", Acted(kCrash, v1::ActionResult::OUTCOME_REFUSED), nothing, kNow,
        "stop ACTION_FAILED: action d-1/node-01/act/7.1 on node-03: refused\n"},
+      {"a_fencing_that_met_a_transition_waits_for_its_end", RefusedInTransition(kCrash),
+       [](ClusterView* v) { Dc(v)->set_idle(v1::ANSWER_NO); }, kNow, ""},
+      {"a_fencing_that_met_a_transition_is_sent_again", RefusedInTransition(kCrash), nothing, kNow,
+       "act d-1/node-01/act/7.2 on node-03\n"},
+      {"a_partition_that_met_a_transition_is_sent_again", RefusedInTransition(kCut), nothing, kNow,
+       "act d-1/node-01/act/7.2 on node-01\n"},
   };
 }
 

@@ -33,6 +33,12 @@ std::vector<v1::JournalRecord> Leaving(Asked asked, v1::ActionResult::Outcome fr
   return records;
 }
 
+std::vector<v1::JournalRecord> FreezeRefusedInTransition() {
+  std::vector<v1::JournalRecord> records = Leaving(Asked::kFreeze, v1::ActionResult::OUTCOME_REFUSED);
+  records.back().mutable_action_ended()->mutable_result()->set_in_transition(true);
+  return records;
+}
+
 void OutOfRotation(ClusterView* view) { Put(view, v1::LbServerFact::ADMIN_STATE_MAINT, 0); }
 
 std::vector<DecideCase> Cases() {
@@ -44,6 +50,14 @@ std::vector<DecideCase> Cases() {
       {"then_pacemaker_stops_it", Leaving(Asked::kFreeze), OutOfRotation, kNow, "act d-1/node-01/act/7.1 on node-02\n"},
       {"a_refused_freeze_stops_the_drill", Leaving(Asked::kFreeze, v1::ActionResult::OUTCOME_REFUSED), OutOfRotation,
        kNow, "stop ACTION_FAILED: action d-1/node-01/slow-stop/7.1 on node-01: refused\n"},
+      {"a_freeze_that_met_a_transition_waits_for_its_end", FreezeRefusedInTransition(),
+       [](ClusterView* view) {
+         OutOfRotation(view);
+         Dc(view)->set_idle(v1::ANSWER_NO);
+       },
+       kNow, ""},
+      {"a_freeze_that_met_a_transition_is_sent_again", FreezeRefusedInTransition(), OutOfRotation, kNow,
+       "act d-1/node-01/slow-stop/7.2 on node-01\n"},
   };
 }
 
