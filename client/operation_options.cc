@@ -113,8 +113,9 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
 void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
   start.add_option_function<uint32_t>(
       "--budget-failed", [spec](uint32_t value) { spec->mutable_budget()->set_failed_requests(value); },
-      "Maximum number of failed test requests (default 0; in drills of unplanned failures, the number of requests sent "
-      "in 5s; a rollout by default counts only those that taking a node out has caused, and compares the rest)");
+      "Maximum number of failed test requests (default 0, apart from those in progress when a virtual IP address "
+      "moves; in drills of unplanned failures, the number of requests sent in 5s; a rollout by default counts only "
+      "those that taking a node out has caused, and compares the rest)");
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
       "Maximum number of extra errors for real clients, on top of their normal error rate, as counted by HAProxy "

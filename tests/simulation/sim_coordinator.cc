@@ -360,6 +360,19 @@ void SimCoordinator::Traffic(const TrafficCommand& command) {
   }
 }
 
+void SimCoordinator::ResetTestRequest() {
+  if (dead_ || !input_.traffic.running) return;
+  input_.traffic.users.resize(1);
+  for (const std::string& window : {std::string(), window_}) {
+    v1::TrafficSummary& summary = input_.traffic.windows[window];
+    summary.set_requests(summary.requests() + 1);
+    summary.set_failures(summary.failures() + 1);
+    ++(*summary.mutable_failures_by_kind())["reset"];
+    if (window_.empty()) break;
+  }
+  Dirty();
+}
+
 void SimCoordinator::Probe() {
   events_->After(absl::Seconds(1) / view().description.traffic().requests_per_second(), [this] {
     if (dead_ || !input_.traffic.running) return;

@@ -71,6 +71,8 @@ class SimCoordinator final : public Dispatcher, public AgentsPeer, public Agents
   bool dead() const { return dead_; }
   const OperationRunner* runner() const { return runner_.get(); }
   bool has_traffic() const { return input_.traffic.running; }
+  // Resets the request that a simulated user has in progress, as the move of a virtual IP does.
+  void ResetTestRequest();
   const ClusterView& view() const { return *registry_.Find(kSimCluster); }
 
   // How an operation rebuilt from the journal differs from the live one; empty when equal.

@@ -184,8 +184,14 @@ void SimWorld::AddApplication(int nodes) {
 
 void SimWorld::AddAddress() {
   address_ = std::make_unique<SimAddress>(&events_, &cluster_, setup_.address_node, setup_.address_follows_jetty);
-  address_->on_moved = [this] { history_.Add(events_.WallNow(), HistoryEvent::kAddressMoved).host = address_->node(); };
-  address_->on_moved();
+  const auto record_node = [this] {
+    history_.Add(events_.WallNow(), HistoryEvent::kAddressMoved).host = address_->node();
+  };
+  record_node();
+  address_->on_moved = [this, record_node] {
+    record_node();
+    if (!coordinators_.empty()) coordinator().ResetTestRequest();
+  };
   cluster_.address = address_.get();
 }
 

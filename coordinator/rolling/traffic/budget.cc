@@ -1,6 +1,7 @@
 #include "coordinator/rolling/traffic/budget.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <map>
 
 #include "absl/algorithm/container.h"
@@ -144,6 +145,32 @@ Spent SpentBy(const Operation& operation, const TrafficWindows& windows, const s
   return spent;
 }
 
+std::size_t UsersOf(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
+  if (resource == operation.spec.resource()) return traffic.users.size();
+  const auto other = traffic.other_users.find(resource);
+  return other == traffic.other_users.end() ? 0 : other->second.size();
+}
+
+// Returns how many of the failed test requests the moves of a virtual IP address explain. No drain can save a request
+// that is in progress on the address: it is reset or times out. Each simulated user has at most one such request when
+// the address leaves a node, and another when the address moves back.
+uint64_t FailuresOfAddressMoves(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
+  // A request counts in the period in which it was sent. The reports replace periods that a restart has lost.
+  std::map<std::string, const v1::TrafficSummary*> periods;
+  uint64_t moves = 0;
+  for (const NodeRun& run : operation.visits) {
+    if (!run.along_with.empty() || !operation.HasSent(v1::ActionIssued::ROLE_ADDRESS_BAN, run.node)) continue;
+    moves += 2;
+    periods[BaselineWindow(operation, run)] = &ReportedBefore(operation, run, resource);
+    periods[VisitWindow(run)] = &ReportedOut(operation, run, resource);
+    periods[BakeWindow(run)] = &v1::TrafficSummary::default_instance();
+  }
+  const TrafficWindows& windows = TrafficFelt(operation, traffic, resource);
+  Spent spent;
+  for (const auto& [name, reported] : periods) Add(windows.contains(name) ? windows.at(name) : *reported, &spent);
+  return std::min(spent.kinds["reset"] + spent.kinds["timeout"], moves * UsersOf(operation, traffic, resource));
+}
+
 // Of a rollout that may end what clients feel: the first gate says whether its node served anybody, also where a visit
 // begins anew.
 bool AwaitsGate(const Operation& operation) {
@@ -158,11 +185,12 @@ std::optional<std::string> Overspent(const Operation& operation, const TrafficVi
   const v1::TrafficBudget& budget = operation.spec.budget();
   const auto absence = traffic.cost_of_absence.find(resource);
   const bool counts_only_absence = !budget.has_failed_requests() && absence != traffic.cost_of_absence.end();
-  if (spent.failures > budget.failed_requests() && (!counts_only_absence || absence->second.test_failures > 0)) {
+  const uint64_t limit =
+      budget.has_failed_requests() ? budget.failed_requests() : FailuresOfAddressMoves(operation, traffic, resource);
+  if (spent.failures > limit && (!counts_only_absence || absence->second.test_failures > limit)) {
     return absl::StrCat(spent.failures, spent.failures == 1 ? " test request" : " test requests", " failed",
-                        counts_only_absence ? " as a node was taken out" : "", "; the limit is ",
-                        budget.failed_requests(), KindsOf(spent), WorstServer(traffic), spent.nobodys_fault,
-                        SettingsFor(spent));
+                        counts_only_absence ? " as a node was taken out" : "", "; the limit is ", limit, KindsOf(spent),
+                        WorstServer(traffic), spent.nobodys_fault, SettingsFor(spent));
   }
   if (budget.longest_gap_ms() > 0 && spent.longest_gap_ms > budget.longest_gap_ms()) {
     return absl::StrCat("no response arrived for ", spent.longest_gap_ms, " ms; the limit is ", budget.longest_gap_ms(),

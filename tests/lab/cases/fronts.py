@@ -66,3 +66,25 @@ def test_full_a_virtual_ip_leaves_its_node_first(lab):
         lab.harms(harm.STOP)  # the tests' clients come by lb-01, which this description leaves out
         drill = lab.jettyfleet("drill", "start", "--scenario", "standby", "--node", holder, "--why", "lab test")
         check(drill.code == 0 and "the address that clients connect to, moved off" in drill.out, str(drill))
+
+
+def test_full_requests_in_progress_on_a_moving_virtual_ip_fail_no_drill(lab):
+    with _haproxy_on_nodes(lab) as address:
+        # This page takes a second, so some test requests are always in progress when the address moves.
+        slow = f"traffic:\n  url: http://{address}/counter/upload.jsp?wait=1\n  timeout: 5s\n"
+        lab.write("ops-01", ON_NODES, _description(lab, address).split("traffic:")[0] + slow)
+        applied = lab.jettyfleet("apply", "-f", ON_NODES, "--why", "lab test")
+        check(applied.code == 0, str(applied))
+        lab.wait_until("all to be healthy", lambda: lab.jettyfleet("status").code == 0, 30)
+        lab.harms(2 * harm.STOP)
+
+        def drill_the_holder(*options):
+            holder = next(node for node in lab.nodes if address in lab.must(node, "ip", "-4", "addr"))
+            return lab.jettyfleet("drill", "start", "--scenario", "standby", "--node", holder, "--why", "lab test",
+                                  *options)
+        drill = drill_the_holder()
+        check(drill.code == 0, str(drill))
+        report = lab.json("drill", "report")
+        check(int(report["traffic"].get("failures", 0)) > 0, f"the report shows no lost request: {report}")
+        strict = drill_the_holder("--budget-failed", "0")
+        check(strict.code == 1 and "BUDGET_EXCEEDED" in strict.out + strict.err, str(strict))

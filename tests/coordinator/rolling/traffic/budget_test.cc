@@ -134,6 +134,60 @@ TEST(Budget, WhereNodesAreComparedTheDefaultIsOnlyForTheirAbsence) {
             "40 test requests failed as a node was taken out; the limit is 0; see --budget-failed");
 }
 
+// Returns a drill that has banned a virtual IP address from node-01.
+Operation MovingAnAddress(const v1::TrafficBudget& budget) {
+  Operation operation = WithBudget(budget);
+  operation.visits.emplace_back().node = "node-01";
+  operation.visits.emplace_back().node = "node-02";
+  operation.actions.push_back({.node = "node-01", .role = v1::ActionIssued::ROLE_ADDRESS_BAN});
+  return operation;
+}
+
+TrafficView ThreeUsersWithFailures(const std::string& window, const std::string& kind, uint64_t count) {
+  TrafficView traffic;
+  traffic.users.resize(3);
+  for (const std::string& name : {std::string(), window}) {
+    traffic.windows[name].set_failures(count);
+    (*traffic.windows[name].mutable_failures_by_kind())[kind] = count;
+  }
+  return traffic;
+}
+
+TEST(Budget, AllowsByDefaultOnlyForRequestsInProgressOnAMovingAddress) {
+  struct Case {
+    const char* window;
+    const char* kind;
+    uint64_t count;
+    bool is_exceeded;
+  };
+  const Case cases[] = {
+      {"node-01/visit", "reset", 6, false},     {"node-01/visit", "timeout", 6, false},
+      {"node-01/bake", "reset", 1, false},      {"baseline", "reset", 1, false},
+      {"node-01/visit", "reset", 7, true},      {"node-01/visit", "connect", 1, true},
+      {"node-01/visit", "status_5xx", 1, true}, {"node-02/visit", "reset", 1, true},
+  };
+  for (const auto& [window, kind, count, is_exceeded] : cases) {
+    const TrafficView traffic = ThreeUsersWithFailures(window, kind, count);
+    EXPECT_EQ(OverspentBudget(MovingAnAddress({}), traffic).has_value(), is_exceeded) << window << " " << kind << count;
+  }
+}
+
+TEST(Budget, AllowsNothingForAMovingAddressIfTheOperatorGaveALimit) {
+  v1::TrafficBudget none;
+  none.set_failed_requests(0);
+  EXPECT_TRUE(OverspentBudget(MovingAnAddress(none), ThreeUsersWithFailures("node-01/visit", "reset", 1)).has_value());
+}
+
+TEST(Budget, DoesNotCountAMovingAddressAsTheAbsenceOfANode) {
+  const Operation operation = MovingAnAddress({});
+  TrafficView traffic = ThreeUsersWithFailures("node-01/visit", "reset", 2);
+  traffic.windows[""].set_failures(40);
+  traffic.cost_of_absence[operation.spec.resource()].test_failures = 2;
+  EXPECT_FALSE(OverspentBudget(operation, traffic).has_value());
+  traffic.cost_of_absence[operation.spec.resource()].test_failures = 3;
+  EXPECT_TRUE(OverspentBudget(operation, traffic).has_value());
+}
+
 // Returns a restart that has finished `nodes`, which were all broken. The last of them has ended the repairs if
 // `are_repairs_over`.
 Operation AfterRepairing(const std::vector<std::string>& nodes, bool are_repairs_over) {
