@@ -212,6 +212,20 @@ TEST(FeaturesTogether, ADrillPassesAlthoughItsFaultsMeetTransitions) {
   }
 }
 
+TEST(FeaturesTogether, ARequestLostToAMovingAddressFailsNoDrillAfterARestartOfTheCoordinator) {
+  const SimSetup setup = {.address_node = "node-01", .address_follows_jetty = true};
+  SimWorld undisturbed(setup);
+  undisturbed.Run();
+  ASSERT_EQ(undisturbed.outcome(), v1::OPERATION_STATE_PASSED);
+  constexpr int kAppendsBetweenTries = 7;
+  for (int append = 1; append < undisturbed.appends(); append += kAppendsBetweenTries) {
+    SimWorld world(setup);
+    world.KillAtAppend(append, /*before=*/false, absl::Seconds(2));
+    world.Run();
+    EXPECT_EQ(world.outcome(), v1::OPERATION_STATE_PASSED) << "killed at append " << append;
+  }
+}
+
 TEST(FeatureInvariants, ARolloutTriesToNarrowTheRuleBeforeItPasses) {
   SimWorld world({.scenario = v1::SCENARIO_ROLLOUT});
   world.Run();

@@ -362,7 +362,6 @@ void SimCoordinator::Traffic(const TrafficCommand& command) {
 
 void SimCoordinator::ResetTestRequest() {
   if (dead_ || !input_.traffic.running) return;
-  input_.traffic.users.resize(1);
   for (const std::string& window : {std::string(), window_}) {
     v1::TrafficSummary& summary = input_.traffic.windows[window];
     summary.set_requests(summary.requests() + 1);

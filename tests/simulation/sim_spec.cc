@@ -137,6 +137,7 @@ v1::ClusterDescription DescriptionOf(const SimSetup& setup, const SimCluster& cl
   balancers.Describe(&description);
   description.mutable_traffic()->set_url("http://lb-01/");
   description.mutable_traffic()->set_requests_per_second(setup.requests_per_second);
+  description.mutable_traffic()->set_virtual_users(1);
   if (setup.is_scheduled()) *description.add_schedules() = ScheduleOf(setup);
   if (setup.change.has_value()) DescribeForChanges(&description);
   return description;

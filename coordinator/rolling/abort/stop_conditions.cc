@@ -97,7 +97,8 @@ StepResult CheckOperationStopConditions(const StepContext& context) {
     return StepResult::Failed(worse->code(),
                               absl::StrCat(worse->resource(), worse->resource().empty() ? "" : ": ", worse->reason()));
   }
-  return FailIfProblem(v1::RESULT_CODE_BUDGET_EXCEEDED, OverspentBudget(operation, context.input.traffic).value_or(""));
+  return FailIfProblem(v1::RESULT_CODE_BUDGET_EXCEEDED,
+                       OverspentBudget(operation, context.view.description, context.input.traffic).value_or(""));
 }
 
 StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& context) {

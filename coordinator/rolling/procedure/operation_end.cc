@@ -36,7 +36,8 @@ std::string FinalStopReason(const Operation& operation, const ClusterView& view,
   if (!is_over_budget && stop.cause() != v1::StopRequested::CAUSE_DEADLINE) return stop.reason();
   // The figures of a comparison are final.
   const bool has_new_figures = is_over_budget && stop.worse_nodes().empty();
-  std::string reason = has_new_figures ? OverspentBudget(operation, traffic).value_or(stop.reason()) : stop.reason();
+  std::string reason =
+      has_new_figures ? OverspentBudget(operation, view.description, traffic).value_or(stop.reason()) : stop.reason();
   const std::string disabled = is_over_budget ? DisabledProblem(view, operation.spec.resource()) : "";
   for (const std::string& cause : {disabled, DescribeFailureOfNewRelease(operation, view)}) {
     if (!cause.empty()) absl::StrAppend(&reason, "; ", cause);

@@ -17,7 +17,8 @@ StepResult StopProbe(StepContext* context) {
     if (context->now < deadline) return StepResult::Waiting("the last test requests to end").Until(deadline);
   }
   if (context->op.is_stopped()) return StepResult::Done();
-  const std::optional<std::string> exceeded = OverspentBudget(context->op, context->input.traffic);
+  const std::optional<std::string> exceeded =
+      OverspentBudget(context->op, context->view.description, context->input.traffic);
   return exceeded.has_value() ? StepResult::Failed(v1::RESULT_CODE_BUDGET_EXCEEDED, *exceeded) : StepResult::Done();
 }
 

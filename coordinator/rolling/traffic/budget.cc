@@ -1,13 +1,13 @@
 #include "coordinator/rolling/traffic/budget.h"
 
 #include <algorithm>
-#include <cstddef>
 #include <map>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/traffic_failures.h"
+#include "coordinator/fleet/own_traffic.h"
 #include "coordinator/fleet/view.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
@@ -145,16 +145,18 @@ Spent SpentBy(const Operation& operation, const TrafficWindows& windows, const s
   return spent;
 }
 
-std::size_t UsersOf(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
-  if (resource == operation.spec.resource()) return traffic.users.size();
-  const auto other = traffic.other_users.find(resource);
-  return other == traffic.other_users.end() ? 0 : other->second.size();
+// The description is asked, because after a restart of the coordinator the probe may not be running yet.
+uint64_t SimulatedUsersOf(const Operation& operation, const v1::ClusterDescription& description,
+                          const std::string& resource) {
+  return resource == operation.spec.resource() ? TrafficOf(description, resource).traffic.virtual_users()
+                                               : TrafficBeside(description, resource).virtual_users();
 }
 
 // Returns how many of the failed test requests the moves of a virtual IP address explain. No drain can save a request
 // that is in progress on the address: it is reset or times out. Each simulated user has at most one such request when
 // the address leaves a node, and another when the address moves back.
-uint64_t FailuresOfAddressMoves(const Operation& operation, const TrafficView& traffic, const std::string& resource) {
+uint64_t FailuresOfAddressMoves(const Operation& operation, const v1::ClusterDescription& description,
+                                const TrafficView& traffic, const std::string& resource) {
   // A request counts in the period in which it was sent. The reports replace periods that a restart has lost.
   std::map<std::string, const v1::TrafficSummary*> periods;
   uint64_t moves = 0;
@@ -168,7 +170,8 @@ uint64_t FailuresOfAddressMoves(const Operation& operation, const TrafficView& t
   const TrafficWindows& windows = TrafficFelt(operation, traffic, resource);
   Spent spent;
   for (const auto& [name, reported] : periods) Add(windows.contains(name) ? windows.at(name) : *reported, &spent);
-  return std::min(spent.kinds["reset"] + spent.kinds["timeout"], moves * UsersOf(operation, traffic, resource));
+  return std::min(spent.kinds["reset"] + spent.kinds["timeout"],
+                  moves * SimulatedUsersOf(operation, description, resource));
 }
 
 // Of a rollout that may end what clients feel: the first gate says whether its node served anybody, also where a visit
@@ -177,16 +180,17 @@ bool AwaitsGate(const Operation& operation) {
   return operation.policy.repairs != Policy::Repairs::kNoNode && operation.IsBeforeFirstBaseline();
 }
 
-std::optional<std::string> Overspent(const Operation& operation, const TrafficView& traffic,
-                                     const std::string& resource) {
+std::optional<std::string> Overspent(const Operation& operation, const v1::ClusterDescription& description,
+                                     const TrafficView& traffic, const std::string& resource) {
   if (!IsJudged(operation, traffic, resource)) return std::nullopt;
   const TrafficWindows& felt = TrafficFelt(operation, traffic, resource);
   const Spent spent = SpentBy(operation, felt, resource);
   const v1::TrafficBudget& budget = operation.spec.budget();
   const auto absence = traffic.cost_of_absence.find(resource);
   const bool counts_only_absence = !budget.has_failed_requests() && absence != traffic.cost_of_absence.end();
-  const uint64_t limit =
-      budget.has_failed_requests() ? budget.failed_requests() : FailuresOfAddressMoves(operation, traffic, resource);
+  const uint64_t limit = budget.has_failed_requests()
+                             ? budget.failed_requests()
+                             : FailuresOfAddressMoves(operation, description, traffic, resource);
   if (spent.failures > limit && (!counts_only_absence || absence->second.test_failures > limit)) {
     return absl::StrCat(spent.failures, spent.failures == 1 ? " test request" : " test requests", " failed",
                         counts_only_absence ? " as a node was taken out" : "", "; the limit is ", limit, KindsOf(spent),
@@ -267,11 +271,12 @@ const v1::RealTrafficReport* FindWorseNode(const Operation& operation, const Tra
   return FindBy(traffic.real_traffic, &v1::RealTrafficReport::verdict, v1::RealTrafficReport::VERDICT_WORSE);
 }
 
-std::optional<std::string> OverspentBudget(const Operation& operation, const TrafficView& traffic) {
+std::optional<std::string> OverspentBudget(const Operation& operation, const v1::ClusterDescription& description,
+                                           const TrafficView& traffic) {
   if (!operation.policy.has_error_budget || AwaitsGate(operation)) return std::nullopt;
-  if (auto own = Overspent(operation, traffic, operation.spec.resource()); own.has_value()) return own;
+  if (auto own = Overspent(operation, description, traffic, operation.spec.resource()); own.has_value()) return own;
   for (const auto& [resource, holders] : operation.others) {
-    const std::optional<std::string> other = Overspent(operation, traffic, resource);
+    const std::optional<std::string> other = Overspent(operation, description, traffic, resource);
     if (other.has_value()) return absl::StrCat(resource, ": ", *other);
   }
   return OverspentByClients(operation, traffic);

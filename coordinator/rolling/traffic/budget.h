@@ -7,13 +7,15 @@
 
 #include "coordinator/fleet/traffic_view.h"
 #include "coordinator/rolling/model/operation.h"
+#include "proto/description.pb.h"
 
 namespace jettyfleet {
 
 // One line what was overspent, by the clients of whichever application the operation takes out; nullopt while the
 // budget holds for each. Counts that an earlier life of the coordinator wrote into ended visits are added to what this
 // life's probe has seen since.
-std::optional<std::string> OverspentBudget(const Operation& operation, const TrafficView& traffic);
+std::optional<std::string> OverspentBudget(const Operation& operation, const v1::ClusterDescription& description,
+                                           const TrafficView& traffic);
 
 // Returns a clause such as "3 of 90 test requests failed (3 x timeout)".
 std::string DescribeFailedTestRequests(const v1::TrafficSummary& tests);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,16 +19,28 @@ Operation WithBudget(const v1::TrafficBudget& budget) {
   return OperationFrom({began}, Noon());
 }
 
-TEST(Budget, HoldsWithoutTraffic) { EXPECT_FALSE(OverspentBudget(WithBudget({}), {}).has_value()); }
+// Judges an operation on a site with three simulated users, and with five for the application "shop".
+std::optional<std::string> Overspent(const Operation& operation, const TrafficView& traffic) {
+  v1::ClusterDescription description;
+  description.add_resources()->set_name(operation.spec.resource());
+  description.mutable_resources(0)->mutable_traffic()->set_url("http://lb-01/");
+  description.mutable_resources(0)->mutable_traffic()->set_virtual_users(3);
+  description.add_resources()->set_name("shop");
+  description.mutable_resources(1)->mutable_traffic()->set_url("http://lb-01/shop/");
+  description.mutable_resources(1)->mutable_traffic()->set_virtual_users(5);
+  return OverspentBudget(operation, description, traffic);
+}
+
+TEST(Budget, HoldsWithoutTraffic) { EXPECT_FALSE(Overspent(WithBudget({}), {}).has_value()); }
 
 TEST(Budget, IsOverspentByOneRequestMore) {
   v1::TrafficBudget budget;
   budget.set_failed_requests(2);
   TrafficView traffic;
   traffic.windows[""].set_failures(2);
-  EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value());
+  EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value());
   traffic.windows[""].set_failures(3);
-  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic),
+  EXPECT_EQ(Overspent(WithBudget(budget), traffic),
             "3 test requests failed; the limit is 2; see --budget-failed");
 }
 
@@ -35,22 +48,22 @@ TEST(Budget, JudgesSessionsOnlyWhenAskedTo) {
   v1::TrafficBudget budget;
   TrafficView traffic;
   traffic.windows[""].set_sessions_lost(1);
-  EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value());
+  EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value());
   budget.set_judge_sessions(true);
-  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic), "1 session was lost; the limit is 0");
+  EXPECT_EQ(Overspent(WithBudget(budget), traffic), "1 session was lost; the limit is 0");
   budget.set_lost_sessions(1);
-  EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value());
+  EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value());
   traffic.windows[""].set_sessions_regressed(1);
-  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic), "1 session regressed; the limit is 0");
+  EXPECT_EQ(Overspent(WithBudget(budget), traffic), "1 session regressed; the limit is 0");
 }
 
 TEST(Budget, JudgesTheGapWhenOneIsNamed) {
   v1::TrafficBudget budget;
   TrafficView traffic;
   traffic.windows[""].set_longest_gap_ms(900);
-  EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value());
+  EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value());
   budget.set_longest_gap_ms(500);
-  EXPECT_EQ(OverspentBudget(WithBudget(budget), traffic), "no response arrived for 900 ms; the limit is 500 ms");
+  EXPECT_EQ(Overspent(WithBudget(budget), traffic), "no response arrived for 900 ms; the limit is 500 ms");
 }
 
 TEST(Budget, JudgesTheSlowestOfAHundredWhileANodeIsOut) {
@@ -63,16 +76,16 @@ TEST(Budget, JudgesTheSlowestOfAHundredWhileANodeIsOut) {
   v1::TrafficSummary& visit = traffic.windows["node-01/visit"];
   visit.set_requests(100);
   visit.set_p99_us(200'999);
-  EXPECT_EQ(OverspentBudget(out, traffic),
+  EXPECT_EQ(Overspent(out, traffic),
             "the 99th percentile of response times was 200 ms while node-01 was out; the limit is 200 ms");
   visit.set_p99_us(200'000);
-  EXPECT_FALSE(OverspentBudget(out, traffic).has_value());
+  EXPECT_FALSE(Overspent(out, traffic).has_value());
   visit.set_p99_us(900'000);
   visit.set_requests(99);
-  EXPECT_FALSE(OverspentBudget(out, traffic).has_value()) << "too few to tell";
+  EXPECT_FALSE(Overspent(out, traffic).has_value()) << "too few to tell";
   visit.set_requests(100);
   visit.set_failures(1);
-  EXPECT_FALSE(OverspentBudget(WithBudget(budget), traffic).has_value()) << "that node is not visited";
+  EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value()) << "that node is not visited";
   // By the record of a visit that is over, whatever the probe still knows of it.
   v1::JournalRecord ended;
   ended.mutable_node_ended()->mutable_report()->set_node("node-01");
@@ -80,7 +93,7 @@ TEST(Budget, JudgesTheSlowestOfAHundredWhileANodeIsOut) {
   told->set_requests(1000);
   told->set_p99_us(300'000);
   EXPECT_TRUE(
-      OverspentBudget(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {}).has_value());
+      Overspent(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {}).has_value());
 }
 
 TEST(Budget, CountsWhatAnEarlierLifeSaw) {
@@ -92,10 +105,10 @@ TEST(Budget, CountsWhatAnEarlierLifeSaw) {
   TrafficView traffic;
   // Without a restart the probe's own total holds the visit already.
   EXPECT_FALSE(
-      OverspentBudget(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended}, Noon()), traffic)
+      Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended}, Noon()), traffic)
           .has_value());
   EXPECT_TRUE(
-      OverspentBudget(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()),
+      Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()),
                       traffic)
           .has_value());
 }
@@ -107,7 +120,7 @@ TEST(Budget, WhatClientsFeltBeforeTheFirstGateIsWhatARolloutMayEnd) {
   v1::JournalRecord began = Began();
   began.mutable_operation_began()->mutable_spec()->mutable_rollout()->set_name("app");
   const auto overspent = [&](v1::NodeStep step) {
-    return OverspentBudget(OperationFrom({began, Entered("node-01", step)}, Noon()), traffic).has_value();
+    return Overspent(OperationFrom({began, Entered("node-01", step)}, Noon()), traffic).has_value();
   };
   EXPECT_FALSE(overspent(v1::NODE_STEP_GATE));
   EXPECT_TRUE(overspent(v1::NODE_STEP_BASELINE));
@@ -118,19 +131,19 @@ TEST(Budget, WhereNodesAreComparedTheDefaultIsOnlyForTheirAbsence) {
   traffic.windows[""].set_failures(40);
   traffic.clients[""].set_unusual(300);
   CostOfAbsence& cost = traffic.cost_of_absence[WithBudget({}).spec.resource()];
-  EXPECT_FALSE(OverspentBudget(WithBudget({}), traffic).has_value());
+  EXPECT_FALSE(Overspent(WithBudget({}), traffic).has_value());
 
   v1::TrafficBudget given;
   given.set_failed_requests(39);
-  EXPECT_TRUE(OverspentBudget(WithBudget(given), traffic).has_value());
+  EXPECT_TRUE(Overspent(WithBudget(given), traffic).has_value());
   given.set_failed_requests(40);
   given.set_client_errors(299);
-  EXPECT_TRUE(OverspentBudget(WithBudget(given), traffic).has_value());
+  EXPECT_TRUE(Overspent(WithBudget(given), traffic).has_value());
 
   cost = {.client_errors = 21};
-  EXPECT_TRUE(OverspentBudget(WithBudget({}), traffic).has_value());
+  EXPECT_TRUE(Overspent(WithBudget({}), traffic).has_value());
   cost = {.test_failures = 1};
-  EXPECT_EQ(OverspentBudget(WithBudget({}), traffic),
+  EXPECT_EQ(Overspent(WithBudget({}), traffic),
             "40 test requests failed as a node was taken out; the limit is 0; see --budget-failed");
 }
 
@@ -143,9 +156,8 @@ Operation MovingAnAddress(const v1::TrafficBudget& budget) {
   return operation;
 }
 
-TrafficView ThreeUsersWithFailures(const std::string& window, const std::string& kind, uint64_t count) {
+TrafficView WithFailures(const std::string& window, const std::string& kind, uint64_t count) {
   TrafficView traffic;
-  traffic.users.resize(3);
   for (const std::string& name : {std::string(), window}) {
     traffic.windows[name].set_failures(count);
     (*traffic.windows[name].mutable_failures_by_kind())[kind] = count;
@@ -167,25 +179,39 @@ TEST(Budget, AllowsByDefaultOnlyForRequestsInProgressOnAMovingAddress) {
       {"node-01/visit", "status_5xx", 1, true}, {"node-02/visit", "reset", 1, true},
   };
   for (const auto& [window, kind, count, is_exceeded] : cases) {
-    const TrafficView traffic = ThreeUsersWithFailures(window, kind, count);
-    EXPECT_EQ(OverspentBudget(MovingAnAddress({}), traffic).has_value(), is_exceeded) << window << " " << kind << count;
+    const TrafficView traffic = WithFailures(window, kind, count);
+    EXPECT_EQ(Overspent(MovingAnAddress({}), traffic).has_value(), is_exceeded) << window << " " << kind << count;
   }
 }
 
 TEST(Budget, AllowsNothingForAMovingAddressIfTheOperatorGaveALimit) {
   v1::TrafficBudget none;
   none.set_failed_requests(0);
-  EXPECT_TRUE(OverspentBudget(MovingAnAddress(none), ThreeUsersWithFailures("node-01/visit", "reset", 1)).has_value());
+  EXPECT_TRUE(Overspent(MovingAnAddress(none), WithFailures("node-01/visit", "reset", 1)).has_value());
+}
+
+TEST(Budget, AllowsForAMovingAddressByTheUsersOfEachApplication) {
+  Operation operation = MovingAnAddress({});
+  operation.others["shop"];
+  const auto with_resets = [](uint64_t count) {
+    TrafficView traffic;
+    traffic.others["shop"] = WithFailures("node-01/visit", "reset", count).windows;
+    traffic.others["shop"]["baseline"].set_requests(50);
+    return traffic;
+  };
+  EXPECT_EQ(Overspent(operation, with_resets(10)), std::nullopt);
+  EXPECT_EQ(Overspent(operation, with_resets(11)),
+            "shop: 11 test requests failed; the limit is 10 (11 x reset); see --budget-failed");
 }
 
 TEST(Budget, DoesNotCountAMovingAddressAsTheAbsenceOfANode) {
   const Operation operation = MovingAnAddress({});
-  TrafficView traffic = ThreeUsersWithFailures("node-01/visit", "reset", 2);
+  TrafficView traffic = WithFailures("node-01/visit", "reset", 2);
   traffic.windows[""].set_failures(40);
   traffic.cost_of_absence[operation.spec.resource()].test_failures = 2;
-  EXPECT_FALSE(OverspentBudget(operation, traffic).has_value());
+  EXPECT_FALSE(Overspent(operation, traffic).has_value());
   traffic.cost_of_absence[operation.spec.resource()].test_failures = 3;
-  EXPECT_TRUE(OverspentBudget(operation, traffic).has_value());
+  EXPECT_TRUE(Overspent(operation, traffic).has_value());
 }
 
 // Returns a restart that has finished `nodes`, which were all broken. The last of them has ended the repairs if
@@ -208,7 +234,7 @@ Operation AfterRepairing(const std::vector<std::string>& nodes, bool are_repairs
 bool IsOverspentBy(const std::string& window, const Operation& operation) {
   TrafficView traffic;
   for (const std::string& name : {std::string(), window}) traffic.windows[name].set_failures(400);
-  return OverspentBudget(operation, traffic).has_value();
+  return Overspent(operation, traffic).has_value();
 }
 
 TEST(Budget, AppliesAgainOnceTheLastBrokenNodeServes) {
@@ -224,9 +250,9 @@ TEST(Budget, CountsOnlyTheErrorsThatRealClientsHadAfterTheRepairs) {
   TrafficView traffic;
   traffic.clients[""].set_unusual(1000);
   traffic.clients[kAfterRepairsWindow].set_unusual(0);
-  EXPECT_FALSE(OverspentBudget(repaired, traffic).has_value());
+  EXPECT_FALSE(Overspent(repaired, traffic).has_value());
   traffic.clients[kAfterRepairsWindow].set_unusual(100);
-  EXPECT_TRUE(OverspentBudget(repaired, traffic).has_value());
+  EXPECT_TRUE(Overspent(repaired, traffic).has_value());
 }
 
 }  // namespace
