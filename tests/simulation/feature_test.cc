@@ -212,6 +212,23 @@ TEST(FeaturesTogether, ADrillPassesAlthoughItsFaultsMeetTransitions) {
   }
 }
 
+TEST(FeaturesTogether, ADrillEndsAndSaysWhyIfEveryFaultMeetsATransition) {
+  for (const v1::Scenario scenario : {v1::SCENARIO_SLOW_STOP, v1::SCENARIO_UNIT_KILL, v1::SCENARIO_NODE_CRASH}) {
+    SimSetup setup = {.scenario = scenario};
+    setup.trouble.fault_meets_transition = 100;
+    SimWorld world(setup);
+    world.Run();
+    SCOPED_TRACE(v1::Scenario_Name(scenario));
+    EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), IsEmpty());
+    EXPECT_NE(world.outcome(), v1::OPERATION_STATE_PASSED);
+    std::vector<std::string> reasons;
+    for (const HistoryEvent& event : world.history().events()) {
+      if (event.record.has_stop_requested()) reasons.push_back(event.record.stop_requested().reason());
+    }
+    EXPECT_THAT(reasons, Contains(HasSubstr("because Pacemaker was in a transition at each attempt")));
+  }
+}
+
 TEST(FeaturesTogether, ARequestLostToAMovingAddressFailsNoDrillAfterARestartOfTheCoordinator) {
   const SimSetup setup = {.address_node = "node-01", .address_follows_jetty = true};
   SimWorld undisturbed(setup);

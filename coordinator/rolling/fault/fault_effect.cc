@@ -1,6 +1,5 @@
 #include "coordinator/rolling/fault/fault_effect.h"
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -65,14 +64,6 @@ bool WasUnrepeatableFaultAttempted(const NodeRun& run, const StepContext& contex
   if (!context.op.policy.may_fence || TraitsOf(context.op.spec).leased_on_node) return false;
   const std::vector<const IssuedAction*> attempts = ActAttempts(context.op, run);
   return !attempts.empty() && attempts.back()->ended;
-}
-
-Goal JudgeFaultGoal(const Operation& operation, const std::string& purpose, absl::Time fresh, bool seen) {
-  const Goal goal = JudgeGoal(operation, purpose, fresh, seen);
-  const IssuedAction* const last = operation.LastAttempt(purpose);
-  const bool met_transition = last != nullptr && last->result.in_transition();
-  const bool is_observed_since = met_transition && fresh >= std::max(last->ended_at, operation.resumed_at);
-  return goal == Goal::kWaiting && is_observed_since ? Goal::kIssue : goal;
 }
 
 bool IsInstanceKeptOffNodeByFault(const NodeRun& run, const StepContext& context) {

@@ -2,11 +2,8 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_FAULT_FAULT_EFFECT_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_FAULT_FAULT_EFFECT_H_
 
-#include <string>
-
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
-#include "coordinator/hold/act_book.h"
 #include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
@@ -24,10 +21,6 @@ bool IsFaultInjected(const NodeRun& run, const StepContext& context);
 // Returns true if the fault is a fencing or a daemon kill, and an attempt at it has ended with any outcome. It must not
 // be retried, because the effect of a second attempt could not be told from that of the first.
 bool WasUnrepeatableFaultAttempted(const NodeRun& run, const StepContext& context);
-
-// Decides like JudgeGoal, but also asks for a fault again if the agent refused it during a Pacemaker transition, such
-// as the one that follows each renewal of the lock. The caller's safety checks then wait for the cluster to be idle.
-Goal JudgeFaultGoal(const Operation& operation, const std::string& purpose, absl::Time fresh, bool seen);
 
 // Returns true if Pacemaker is idle and has not restarted the crashed instance on the node, although the drill's crash
 // is its only failure. A `migration-threshold` has that effect.

@@ -8,6 +8,7 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/node/transition_retry.h"
 #include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
@@ -17,14 +18,12 @@ namespace {
 // a Pacemaker transition is sent again when the cluster is idle, and a stopped operation keeps retrying.
 Goal DecideWhetherToSendCleanup(const std::string& purpose, bool is_cleared, StepContext* context) {
   const HostView& dc = *context->dc;
-  const Goal goal = JudgeGoal(context->op, purpose, dc.fresh.cluster, is_cleared);
-  if (goal == Goal::kMet || goal == Goal::kIssue) return goal;
+  const Goal goal = dc.report.cluster().idle() == v1::ANSWER_YES
+                        ? JudgeGoalAcrossTransitions(context->op, purpose, dc.fresh.cluster, is_cleared)
+                        : JudgeGoal(context->op, purpose, dc.fresh.cluster, is_cleared);
+  if (goal == Goal::kMet || goal == Goal::kIssue || !context->op.stop.has_value()) return goal;
   const IssuedAction* const last = context->op.LastAttempt(purpose);
-  const bool met_transition = last != nullptr && last->result.in_transition();
-  if (!context->op.stop.has_value() && !met_transition) return goal;
   if (last == nullptr || !last->ended || dc.fresh.cluster < last->ended_at) return Goal::kWaiting;
-  if (met_transition && dc.report.cluster().idle() == v1::ANSWER_YES) return Goal::kIssue;
-  if (!context->op.stop.has_value()) return Goal::kWaiting;
   const absl::Time retry_at = last->ended_at + kUndoBackoff;
   context->WakeAt(retry_at);
   return context->now >= retry_at ? Goal::kIssue : Goal::kWaiting;

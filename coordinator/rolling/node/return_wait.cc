@@ -98,6 +98,13 @@ std::string StopSeen(const v1::UnitFact& unit) {
   return absl::StrCat("unit ", unit.unit(), " was told to stop but is still running; ", kill);
 }
 
+// Returns true if the last action for the node that has ended was refused during a Pacemaker transition.
+bool WasLastRefusedInTransition(const Operation& operation, const std::string& node) {
+  const auto last = std::find_if(operation.actions.rbegin(), operation.actions.rend(),
+                                 [&node](const IssuedAction& action) { return action.node == node && action.ended; });
+  return last != operation.actions.rend() && last->result.in_transition();
+}
+
 }  // namespace
 
 std::string StillThere(const Operation& operation, const ClusterView& view, const NodeVisit& visit) {
@@ -123,6 +130,11 @@ std::string WhyNotLeft(const Operation& operation, const ClusterView& view, cons
   const std::string within = absl::StrCat(" within ", absl::FormatDuration(StopDeadline(operation.spec)));
   const std::string there = StillThere(operation, view, visit);
   const std::string still_there = there.empty() ? "" : absl::StrCat("; still there: ", there);
+  if (visit.step == v1::NODE_STEP_ACT && WasLastRefusedInTransition(operation, visit.node)) {
+    return absl::StrCat("the node was not taken out of service", within,
+                        ", because Pacemaker was in a transition at each attempt; 'journalctl -u pacemaker' on the DC "
+                        "shows what starts the transitions");
+  }
   if (operation.policy.injects_fault) {
     return absl::StrCat("no effect of the injected fault was observed", within);
   }

@@ -11,6 +11,7 @@
 #include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/gate_check.h"
+#include "coordinator/rolling/node/transition_retry.h"
 
 namespace jettyfleet {
 namespace {
@@ -43,7 +44,8 @@ StepResult InjectFault(const NodeRun& run, StepContext* context) {
   // A retry normally waits for a new report from the node. There is no such wait if the node is disconnected, or if the
   // fault must not be retried.
   const absl::Time observed_at = host == nullptr || is_spent ? context->now : host->fresh.units;
-  const Goal goal = JudgeFaultGoal(context->op, purpose, observed_at, is_spent || IsFaultInjected(run, *context));
+  const Goal goal =
+      JudgeGoalAcrossTransitions(context->op, purpose, observed_at, is_spent || IsFaultInjected(run, *context));
   if (goal == Goal::kMet) return StepResult::Done();
   if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose);
   if (host == nullptr) return StepResult::Waiting("the node's agent to connect");

@@ -8,11 +8,11 @@
 #include "coordinator/hold/act_book.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/fault/fault_effect.h"
 #include "coordinator/rolling/fault/fault_means.h"
 #include "coordinator/rolling/fault/slow_stop.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/eviction.h"
+#include "coordinator/rolling/node/transition_retry.h"
 
 namespace jettyfleet {
 namespace {
@@ -43,7 +43,7 @@ StepResult SendFreeze(const NodeRun& run, StepContext* context) {
   // The freeze cannot be observed, so only the agent's answer confirms it. If the answer is lost, the action is sent
   // again with the same lease id. A retry waits for a new report from the DC, which shows whether the cluster is idle.
   const std::string purpose = FreezeActionIdPrefix(run, *context);
-  const Goal goal = JudgeFaultGoal(context->op, purpose, context->dc->fresh.cluster, /*seen=*/false);
+  const Goal goal = JudgeGoalAcrossTransitions(context->op, purpose, context->dc->fresh.cluster, /*seen=*/false);
   if (goal == Goal::kGaveUp) return NoAnswer(context->op, purpose);
   if (goal != Goal::kIssue) return StepResult::Waiting("the unit to be frozen");
   v1::Action action;
