@@ -7,7 +7,7 @@ import standby
 from beginning import on_machines
 from harness import BRIEF, check
 from labkit import image, layer, virtual_disks
-from machines import WHY, boot_id, passes
+from machines import WHY, boot_id, passes, power_on
 
 MACHINES = ("node-03", "node-04")
 COROSYNC = "/etc/corosync/corosync.conf"
@@ -34,6 +34,17 @@ class OnDrbd(standby.Pair):
         self.type("pcs resource delete coordinator-disk")
 
 
+@contextlib.contextmanager
+def _stays_off_when_fenced(lab, host, survivor):
+    """An emulated machine that boots takes processor time from the survivor, which would not happen on real hosts."""
+    lab.must(survivor, "pcs", "property", "set", "stonith-action=off")
+    try:
+        yield
+    finally:
+        lab.must(survivor, "pcs", "property", "set", "stonith-action=")
+        power_on(lab, host)
+
+
 @on_machines(*MACHINES)
 def test_full_the_coordinator_moves_with_drbd_when_its_machine_loses_power(lab):
     cluster = lab.clusters[0]
@@ -42,13 +53,14 @@ def test_full_the_coordinator_moves_with_drbd_when_its_machine_loses_power(lab):
             lab.wait_until(f"{host} to report", lambda: f"{host} can take over" in lab.jettyfleet("status").out, 90)
         active = pair.active()
         wait_for_the_other(pair.other(active))
-        drill = lab.drill_in_background(cluster.name, "--scenario", "evict", *standby.PATIENT, *WHY)
-        lab.wait_for_step(drill, "LEAVE")
-        lab.do("crash", active)
-        ended = lab.wait_until("the drill to end on the other host", lambda: re.search(
-            r"(PASSED|FAILED|ABORTED) after .*", lab.jettyfleet("drill", "show", drill).out, re.S), 120, pause=3)
-        check(ended[1] == "PASSED" and pair.active() == pair.other(active), ended[0])
-        wait_for_the_other(active)  # fencing has given it power again
+        with _stays_off_when_fenced(lab, active, pair.other(active)):
+            drill = lab.drill_in_background(cluster.name, "--scenario", "evict", *standby.PATIENT, *WHY)
+            lab.wait_for_step(drill, "LEAVE")
+            lab.do("crash", active)
+            ended = lab.wait_until("the drill to end on the other host", lambda: re.search(
+                r"(PASSED|FAILED|ABORTED) after .*", lab.jettyfleet("drill", "show", drill).out, re.S), 120, pause=3)
+            check(ended[1] == "PASSED" and pair.active() == pair.other(active), ended[0])
+        wait_for_the_other(active)
 
 
 def _restart_with(lab, script):
