@@ -40,8 +40,7 @@ TEST(Budget, IsOverspentByOneRequestMore) {
   traffic.windows[""].set_failures(2);
   EXPECT_FALSE(Overspent(WithBudget(budget), traffic).has_value());
   traffic.windows[""].set_failures(3);
-  EXPECT_EQ(Overspent(WithBudget(budget), traffic),
-            "3 test requests failed; the limit is 2; see --budget-failed");
+  EXPECT_EQ(Overspent(WithBudget(budget), traffic), "3 test requests failed; the limit is 2; see --budget-failed");
 }
 
 TEST(Budget, JudgesSessionsOnlyWhenAskedTo) {
@@ -92,8 +91,7 @@ TEST(Budget, JudgesTheSlowestOfAHundredWhileANodeIsOut) {
   v1::TrafficSummary* const told = ended.mutable_node_ended()->mutable_report()->mutable_traffic();
   told->set_requests(1000);
   told->set_p99_us(300'000);
-  EXPECT_TRUE(
-      Overspent(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {}).has_value());
+  EXPECT_TRUE(Overspent(OperationFrom({began, Entered("node-01", v1::NODE_STEP_GATE), ended}, Noon()), {}).has_value());
 }
 
 TEST(Budget, CountsWhatAnEarlierLifeSaw) {
@@ -104,12 +102,10 @@ TEST(Budget, CountsWhatAnEarlierLifeSaw) {
   resumed.mutable_operation_resumed();
   TrafficView traffic;
   // Without a restart the probe's own total holds the visit already.
-  EXPECT_FALSE(
-      Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended}, Noon()), traffic)
-          .has_value());
+  EXPECT_FALSE(Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended}, Noon()), traffic)
+                   .has_value());
   EXPECT_TRUE(
-      Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()),
-                      traffic)
+      Overspent(OperationFrom({Began(), Entered("node-01", v1::NODE_STEP_GATE), node_ended, resumed}, Noon()), traffic)
           .has_value());
 }
 
