@@ -15,9 +15,6 @@ COROSYNC = "/etc/corosync/corosync.conf"
 DEVICE = r"device {\n model: net\n votes: 1\n timeout: 10000\n sync_timeout: 15000\n" \
          r" net {\n host: ops-01\n algorithm: ffsplit\n tls: off\n }\n }"
 WATCHDOG_SECONDS = 20
-# The page's hosts have no agent. Both units make an emulated systemd send signals and answer queries after each reload,
-# just when it has to begin the start that Pacemaker has queued.
-SUBSCRIBERS_OF_SYSTEMD = ("jettyfleet-agent", "systemd-logind")
 
 
 class OnDrbd(standby.Pair):
@@ -26,7 +23,6 @@ class OnDrbd(standby.Pair):
     def move_to_the_disk(self, state, group):
         device, group = standby.blocks("With DRBD")
         for number, host in enumerate((self.first, self.second), 1):
-            self.lab.must(host, "systemctl", "mask", "--now", *SUBSCRIBERS_OF_SYSTEMD)
             self.lab.must(host, "blkdiscard", "--force", "--zeroout", virtual_disks.SPARE_DEVICE)
             device = device.replace(f"192.0.2.{number}", self.disk.address(host))
         for block in (device.replace("/dev/vdc", virtual_disks.SPARE_DEVICE), state, group):
@@ -36,8 +32,6 @@ class OnDrbd(standby.Pair):
         check(self.lab.must(self.first, "drbdadm", "role", "coordinator").startswith("Primary"), "it is secondary")
         self.type(state)
         self.type("pcs resource delete coordinator-disk")
-        for host in (self.first, self.second):
-            self.lab.must(host, "systemctl", "unmask", *SUBSCRIBERS_OF_SYSTEMD)
 
 
 @contextlib.contextmanager
