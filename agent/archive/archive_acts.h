@@ -48,7 +48,8 @@ void AddRemarks(const std::vector<std::string>& lines, v1::ActionResult* result)
 // What systemd says of one unit, right now.
 
 // ActiveState of `unit` (without ".service"), such as "active" or "inactive". Blocks for as long as systemd takes to
-// answer, two seconds at most. Unavailable: it did not. NotFound: systemd has no such unit. `open` connects to the bus.
+// answer, and kStagerSystemdTimeout at most for each request. Unavailable: it did not answer. NotFound: systemd has no
+// such unit. `open` connects to the bus.
 absl::StatusOr<std::string> ReadUnitState(const std::string& unit,
                                           const std::function<int(sd_bus**)>& open = sd_bus_open_system);
 

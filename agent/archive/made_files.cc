@@ -29,8 +29,6 @@ std::string LettersAndDigits(std::string name) {
   return name;
 }
 
-constexpr absl::Duration kLongestAnswer = absl::Seconds(1);
-
 struct CloseBus {
   void operator()(sd_bus* bus) const { sd_bus_flush_close_unref(bus); }
 };
@@ -88,7 +86,7 @@ absl::StatusOr<std::string> ReadUnitState(const std::string& unit, const std::fu
   const int connected = open(&opened);
   const std::unique_ptr<sd_bus, CloseBus> bus(opened);
   if (connected < 0) return absl::UnavailableError(absl::StrCat("cannot ask systemd: ", std::strerror(-connected)));
-  sd_bus_set_method_call_timeout(bus.get(), static_cast<uint64_t>(absl::ToInt64Microseconds(kLongestAnswer)));
+  sd_bus_set_method_call_timeout(bus.get(), static_cast<uint64_t>(absl::ToInt64Microseconds(kStagerSystemdTimeout)));
   char* made = nullptr;
   const int encoded =
       sd_bus_path_encode("/org/freedesktop/systemd1/unit", absl::StrCat(unit, ".service").c_str(), &made);

@@ -9,6 +9,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "agent/archive/kept_directory.h"
 #include "agent/archive/unpack.h"
 #include "agent/inspect/unit/unit_reader.h"
@@ -16,6 +17,14 @@
 #include "proto/action.pb.h"
 
 namespace jettyfleet {
+
+// systemd answers no request while it reloads its units, which Pacemaker, packages and configuration tools all cause.
+// The stager waits for that, but for less than the coordinator allows for a switch (kSwitchTimeout).
+inline constexpr absl::Duration kStagerSystemdTimeout = absl::Seconds(20);
+
+inline UnitState ReadUnitForStager(const std::string& unit) {
+  return ReadUnitOn(sd_bus_open_system, unit, kStagerSystemdTimeout);
+}
 
 // Where the stager finds and keeps things, and what this node lets a coordinator change.
 struct StagerPlaces {
@@ -26,7 +35,7 @@ struct StagerPlaces {
   std::vector<std::string> archives_below;       // agent.conf
   std::string releases = "/var/lib/jettyfleet-releases";
   absl::StatusOr<std::string> (*unpack)(int archive, int directory) = UnpackWithoutRoot;
-  UnitState (*read_unit)(const std::string& unit) = ReadUnit;
+  UnitState (*read_unit)(const std::string& unit) = ReadUnitForStager;
 };
 
 // Names the release that is to be staged, dropped or put in place.

@@ -196,6 +196,10 @@ void AddSlowHealthCheck(Chance* chance, SimSetup* setup) {
                                .last = chance->Between(absl::Milliseconds(100), absl::Seconds(2))};
 }
 
+void AddSlowReloads(Chance* chance, SimSetup* setup) {
+  if (chance->Percent(10)) setup->switch_waits = chance->Between(absl::Seconds(1), absl::Seconds(20));
+}
+
 FeatureSet FeaturesExercised(SimWorld* world) {
   FeatureSet exercised;
   bool runs = false;

@@ -484,7 +484,8 @@ void SimAgent::Carry(const Job& job) {
   const absl::Duration takes = action.has_set_lb_server() || action.has_undo_fault()
                                    ? chance_->Between(absl::Milliseconds(2), absl::Milliseconds(20))
                                    : chance_->Between(absl::Milliseconds(50), absl::Milliseconds(900));
-  events_->After(takes, [this, process, job, fails, has_effect] {
+  const absl::Duration waits = action.has_switch_archive() ? cluster_->switch_waits : absl::ZeroDuration();
+  events_->After(waits + takes, [this, process, job, fails, has_effect] {
     if (!powered_) return;
     // A tool that was started outlives the agent that started it, as often as not.
     if (process != process_ && chance_->Percent(50)) return;

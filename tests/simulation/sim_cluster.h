@@ -215,6 +215,7 @@ class SimCluster {
   // An instance with one of these passes its health check, and fails the smoke test.
   std::set<std::string> faulty_archives;
   absl::Duration smoke_test_takes;
+  absl::Duration switch_waits;
   absl::Duration longest_fill;  // as SimSetup has it
   absl::Duration stop_time;     // as SimSetup has it
   absl::Duration start_time;    // as SimSetup has it

@@ -129,6 +129,8 @@ struct SimSetup {
     absl::Duration last;
   };
   std::optional<SlowHealthChecks> slow_health_checks;
+  // Each switch of a release waits this long for systemd, which is reloading its units.
+  absl::Duration switch_waits;
   // Every HAProxy has these real clients.
   ClientsSetup clients;
   // This is the operation's budget for cut connections.

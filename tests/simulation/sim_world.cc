@@ -120,6 +120,7 @@ SimWorld::SimWorld(const SimSetup& setup)
     history_.Add(Start(), HistoryEvent::kFaultyRelease, kSimNew);
   }
   cluster_.smoke_test_takes = setup.smoke_test_takes;
+  cluster_.switch_waits = setup.switch_waits;
   cluster_.longest_fill = setup.longest_fill;
   if (setup.unit_lives != absl::InfiniteDuration()) cluster_.deadly_archives[kSimNew] = setup.unit_lives;
   cluster_.migration_threshold = setup.migration_threshold;

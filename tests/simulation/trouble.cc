@@ -336,6 +336,7 @@ SimSetup SetupOf(uint64_t seed) {
   SimSetup setup = Draw(seed, nodes, v1::SCENARIO_UNSPECIFIED, &chance);
   AddDatabaseEvents(&chance, &setup);
   AddSlowHealthCheck(&chance, &setup);
+  AddSlowReloads(&chance, &setup);
   return setup;
 }
 

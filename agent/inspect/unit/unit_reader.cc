@@ -75,11 +75,11 @@ void ReadEnvironmentFiles(const std::vector<std::string>& items, bool comments_g
 
 }  // namespace
 
-UnitState ReadUnitOn(const OpenBus& open, const std::string& unit) {
+UnitState ReadUnitOn(const OpenBus& open, const std::string& unit, absl::Duration timeout) {
   UnitState state;
   state.unit = absl::EndsWith(unit, ".service") ? unit : absl::StrCat(unit, ".service");
   BusProperties properties;
-  SystemBus bus(open);
+  SystemBus bus(open, timeout);
   // An empty interface asks for the properties of all: unit's and service's in one answer. systemd loads the unit for
   // it where it is not loaded.
   const absl::Status asked = bus.Call(

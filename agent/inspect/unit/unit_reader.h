@@ -68,8 +68,8 @@ inline constexpr char kSystemdManager[] = "org.freedesktop.systemd1.Manager";
 // to 1 MiB each). `unit`: with or without ".service". Blocks. Any thread.
 UnitState ReadUnit(const std::string& unit);
 
-// The same on a bus of the caller's choice.
-UnitState ReadUnitOn(const OpenBus& open, const std::string& unit);
+// Does the same with a bus and a timeout of the caller's choice.
+UnitState ReadUnitOn(const OpenBus& open, const std::string& unit, absl::Duration timeout = kSystemdTimeout);
 
 // systemd's properties of a unit, from a D-Bus message into plain values. No I/O.
 

@@ -156,3 +156,23 @@ def clock_is_wrong_at_boot(lab: Lab, machine: str, seconds: int) -> typing.Itera
     finally:
         error.unlink()
         lab.run(machine, "date", f"--set=@{time.time()}")
+
+
+@contextlib.contextmanager
+def systemd_is_reloading(lab: Lab, node: str, seconds: int) -> typing.Iterator[None]:
+    """A slow reload begins just before the node stages or switches a release. systemd answers no request until its
+    generators have ended."""
+    stager, generator = "/usr/bin/jettyfleet-stager", "/run/systemd/system-generators/bad-day"
+    reload = "systemctl --no-pager --quiet daemon-reload"
+    lab.must(node, "mv", stager, f"{stager}.real")
+    try:
+        lab.write(node, stager, f"""#!/bin/sh
+            if printf %s "$*" | grep -Eq '(stage|switch)_?[aA]rchive'; then {reload} >/dev/null 2>&1 & sleep 1; fi
+            exec {stager}.real "$@"\n""")
+        lab.must(node, "mkdir", "-p", generator.rsplit("/", 1)[0])
+        # Pacemaker's own reloads stay fast.
+        lab.write(node, generator, f"#!/bin/sh\n! pgrep -xf '{reload}' || sleep {seconds}\n")
+        lab.must(node, "chmod", "755", stager, generator)
+        yield
+    finally:
+        lab.must(node, "sh", "-c", f"mv {stager}.real {stager}; rm -f {generator}")

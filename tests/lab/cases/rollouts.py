@@ -3,6 +3,7 @@ case clients feel nothing, and in the end every node serves the same."""
 import re
 import time
 
+import bad_days
 from drill_steps import Steps, time_of
 from follow import Visitors
 from half_made import YAML
@@ -186,6 +187,13 @@ def test_a_full_disk_stops_it_before_anything_is_touched(lab):
         check(digests(lab) == before, "something was changed")
     finally:
         lab.must(node, "rm", "-f", "/var/lib/jetty9/filler")
+
+
+def test_a_slow_reload_of_systemd_does_not_fail_a_good_release(lab):
+    archive = _new(lab)
+    with bad_days.systemd_is_reloading(lab, lab.other_than_dc(), 6):
+        report = lab.wait_for_end(lab.rollout_in_background("--archive", archive), 400)
+    check(report["state"] == PASSED and lab.versions() == {archive.split(":")[1]}, str(report))
 
 
 def test_where_nodes_share_jettys_work_folder_no_release_begins(lab):

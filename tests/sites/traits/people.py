@@ -109,6 +109,15 @@ def configuration_tool(site: Site) -> None:
 
 
 @trait()
+def slow_reloads(site: Site) -> None:
+    """A generator delays each reload of systemd by three seconds, in which systemd answers no request."""
+    folder = "/etc/systemd/system-generators"
+    site.jetty.after_chown.append(
+        f"mkdir -p {folder}; printf '#!/bin/sh\\nsleep 3\\n' > {folder}/slow; chmod 755 {folder}/slow")
+    site.jetty.gone.append(f"rm -f {folder}/slow")
+
+
+@trait()
 def logs_are_rotated(site: Site) -> None:
     """journald and HAProxy's log are rotated while it works."""
     site.meanwhile.append(Meanwhile(site.nodes[0], "while sleep 6; do journalctl --rotate; done"))
