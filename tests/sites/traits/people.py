@@ -108,7 +108,7 @@ def configuration_tool(site: Site) -> None:
     site.meanwhile += [Meanwhile(node, "while sleep 7; do systemctl daemon-reload; done") for node in site.nodes]
 
 
-@trait()
+@trait(not_with={"configuration-tool": "Pacemaker 2.1.5 fails a start if another slow reload follows its own"})
 def slow_reloads(site: Site) -> None:
     """A generator delays each reload of systemd by three seconds, in which systemd answers no request."""
     folder = "/etc/systemd/system-generators"
