@@ -144,6 +144,11 @@ std::vector<v1::PartRelease> PartsToRestore(const Operation& rollout, const std:
 
 // Of every node that `part` changed. What it had before the oldest part that changed it counts.
 void TakeBack(const Operation& part, v1::DrillSpec* spec) {
+  // A node that lost its lease during an unanswered switch starts over, so it has no visit until its next turn.
+  for (const std::string& node : part.nodes) {
+    const bool has_visit = absl::c_any_of(part.visits, [&node](const NodeRun& run) { return run.node == node; });
+    if (!has_visit && MayHaveChanged(part, node)) AddNodeToRollback(node, PartsToRestore(part, node), spec);
+  }
   for (auto visit = part.visits.rbegin(); visit != part.visits.rend(); ++visit) {
     if (MayHaveChanged(part, visit->node)) AddNodeToRollback(visit->node, PartsToRestore(part, visit->node), spec);
   }

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -163,13 +164,32 @@ TEST(Rollback, ASwitchThatGotLostIsTakenBackToo) {
   EXPECT_THAT(RollbackOf(OperationFrom(records, Noon()))->nodes(), ElementsAre("node-02", "node-01"));
 }
 
+TEST(Rollback, IncludesANodeThatStartedOverAfterAnUnansweredSwitch) {
+  Records records = FailedRollout();
+  const auto answer = std::find_if(records.begin(), records.end(), [](const v1::JournalRecord& record) {
+    return record.action_ended().result().action_id() == "d-1/node-02/switch/7.1";
+  });
+  ASSERT_NE(answer, records.end());
+  records.erase(answer, records.end() - 1);
+  records.insert(records.end() - 1,
+                 {Entered("node-02", v1::NODE_STEP_WAITING), Stopped(v1::StopRequested::CAUSE_DEADLINE)});
+
+  const absl::StatusOr<v1::DrillSpec> spec = RollbackOf(OperationFrom(records, Noon()));
+  ASSERT_TRUE(spec.ok()) << spec.status();
+  ASSERT_THAT(spec->nodes(), ElementsAre("node-02", "node-01"));
+  EXPECT_EQ(spec->rollout().back_to(0).sha256(), kBefore2);
+}
+
 TEST(Rollback, TakesBackWhatItWentOnWith) {
   const Operation first = OperationFrom(FailedRollout(), Noon());
   Records records = FailedRollout();
   // The second part changed node-03 alone, and found node-02 to have what it rolled out.
   records.erase(std::remove_if(records.begin(), records.end(),
                                [](const v1::JournalRecord& record) {
+                                 const std::string change = "d-1/node-01/switch/7.1";
                                  return record.step_entered().node() == "node-01" ||
+                                        record.action_issued().action().id() == change ||
+                                        record.action_ended().result().action_id() == change ||
                                         record.node_ended().report().node() == "node-01";
                                }),
                 records.end());
