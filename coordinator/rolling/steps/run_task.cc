@@ -71,14 +71,22 @@ std::set<std::string> LeasesEndedByAgents(const StepContext& context) {
   return ids;
 }
 
+// Returns true if the task is over, and the server's lease is gone and has not been requested again since.
+bool WasLeaseLostDuringTask(const NodeRun& run, const LeasedServer& server, const IssuedAction* last_renewal) {
+  if (!run.HasReached(v1::NODE_STEP_TASK_OVER) || HoldsLease(*server.lb, server.lease_id)) return false;
+  return last_renewal == nullptr || last_renewal->issued_at < run.Reached(v1::NODE_STEP_TASK_OVER);
+}
+
 StepResult RenewLeasesOfServers(const NodeRun& run, StepContext* context) {
   const std::set<std::string> ended = LeasesEndedByAgents(*context);
   StepResult all = StepResult::Done();
   const LbDrain drain = BuildLbDrain(context->op, context->view, run);
   for (const LeasedServer& server : drain.servers) {
     if (server.lb == nullptr || ended.contains(server.lease_id)) continue;
-    all.Merge(RenewServerLease(drain, server, ServerPurpose(drain, "renew", server), v1::ActionIssued::ROLE_RENEWAL,
-                               {.time_left = drain.lease / 2}, context));
+    const std::string purpose = ServerPurpose(drain, "renew", server);
+    const LeaseNeed need = {.time_left = drain.lease / 2,
+                            .is_lost = WasLeaseLostDuringTask(run, server, context->op.LastAttempt(purpose))};
+    all.Merge(RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_RENEWAL, need, context));
   }
   return all;
 }
@@ -150,7 +158,7 @@ StepResult RunTask(const NodeRun& run, StepContext* context) {
     return context->RecordMilestone(run.node, milestone);
   }
   if (!is_over) return RenewTaskLeases(run, context);
-  // A lease on the node's own check port cannot be renewed during a reboot, and has to last until the node serves.
+  // A reboot ends the lease on the node's own check port, which has to stay closed until the smoke test has passed.
   // If the standby has expired, the node may have clients again, which a renewal would cut off.
   if (AreAllUnitsStopped(context->view, run.node)) {
     if (StepResult renewal = RenewLeasesOfServers(run, context); renewal.ends_decision()) return renewal;

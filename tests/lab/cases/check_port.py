@@ -10,6 +10,7 @@ from follow import Visitors
 from harness import check
 from labkit import wars
 from rollouts import PASSED, TARGET, push
+from smoke_tests import PROGRAM
 from suite import harm
 
 PORT = 8079
@@ -144,6 +145,29 @@ def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
             of_caddy.check_that_nobody_felt_it()
     finally:
         package_archive.remove(lab)
+
+
+def test_a_rebooted_node_keeps_its_port_closed_until_it_is_tested(lab):
+    """The smoke test fails if it finds the port open after the reboot, which removes /run/reboot-required."""
+    node, file = lab.other_than_dc(), "/root/check-port.yaml"
+    lab.must(node, "mkdir", "-p", PROGRAM.rsplit("/", 1)[0])
+    lab.write(node, PROGRAM, f"""#!/bin/sh
+        [ ! -e /run/reboot-required ] || exit 0
+        sleep 3
+        if curl -fso /dev/null http://{node}:{PORT}/; then echo "the port is open"; exit 1; fi\n""")
+    lab.must(node, "sh", "-c", f"chmod 755 {PROGRAM}; touch /run/reboot-required")
+    try:
+        with described_ports(lab), unsteered_haproxy(lab):
+            text = lab.must("ops-01", "cat", file)
+            lab.write("ops-01", file, text.replace("    ports:", "    smoke_test: {program: checkout}\n    ports:", 1))
+            applied = _apply(lab, file)
+            check(applied.code == 0, str(applied))
+            night = lab.jettyfleet("rollout", "start", "--task", "reboot", "--node", node, timeout=600)
+            check(night.code == 0, str(night))
+            check(lab.run(node, "test", "-e", "/run/reboot-required").code == 1, f"{node} was not rebooted")
+            check(_ask(lab, node).code == 0, f"the port of {node} is still closed")
+    finally:
+        lab.must(node, "rm", "-f", PROGRAM, "/run/reboot-required")
 
 
 def test_full_a_fix_is_deployed_while_every_port_is_closed(lab):
