@@ -51,6 +51,11 @@ bool MayBeginBaselineEarly(const StepContext& context) {
   });
 }
 
+bool HasTestRequestFailed(const NodeRun& run, const TrafficView& traffic) {
+  const auto window = traffic.windows.find(VisitWindow(run));
+  return window != traffic.windows.end() && window->second.failures() > 0;
+}
+
 }  // namespace
 
 void ControlTrafficProbe(StepContext* context) {
@@ -80,7 +85,9 @@ void PollClientErrors(StepContext* context) {
   const TrafficView& traffic = context->input.traffic;
   // The comparison of nodes works in intervals of a second, also where no load balancer reports counters.
   if (context->op.policy.compares_traffic && traffic.running) context->WakeAt(context->now + kClientsPoll);
-  if (traffic.site_problem.has_value()) context->AskAllNodes(Reach::Fact::kHttp, kClientsPoll);
+  // The health checks show whether a request has failed because of the node's absence or of an outage of all nodes.
+  const bool may_be_outage = context->op.policy.compares_traffic && is_out && HasTestRequestFailed(*run, traffic);
+  if (traffic.site_problem.has_value() || may_be_outage) context->AskAllNodes(Reach::Fact::kHttp, kClientsPoll);
   for (const auto& [name, balancer] : context->view.load_balancers) {
     const bool counts_errors = absl::c_any_of(balancer.report.lb_servers(),
                                               [](const v1::LbServerFact& server) { return server.has_clients(); });
