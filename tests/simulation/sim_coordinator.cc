@@ -255,7 +255,9 @@ void SimCoordinator::Step() {
   stepped_at_ = events_->WallNow();
   input_.alerts = alerts_;
   real_traffic_.Update(runner_->operation(), view(), clock_.WallNow(), &input_.traffic);
+  const bool was_silent = !input_.stop_on.problem.empty();
   if (stop_on) input_.stop_on = stop_on(clock_.WallNow());
+  if (was_silent && input_.stop_on.problem.empty()) input_.prometheus_returned_at = clock_.WallNow();
   const absl::Status status = runner_->Step(Seen(), input_);
   if (!status.ok() && !dead_)
     history_->Add(events_->WallNow(), HistoryEvent::kNotAtRest, std::string(status.message()));

@@ -87,6 +87,12 @@ StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* c
                             absl::StrCat("gate closed for ", run.node, ": ", why, DespiteAlertsHint(context->op)));
 }
 
+absl::Time AlertsKnownSince(const NodeRun& run, absl::Time since, const StepContext& context) {
+  // A drained node has a lease that runs out, so it gets no additional time.
+  if (run.step > v1::NODE_STEP_BASELINE || context.op.spec.despite_alerts()) return since;
+  return std::clamp(context.input.prometheus_returned_at, since, since + AlertSilenceTimeout(context.op));
+}
+
 std::string FiringAlertsProblem(const StepContext& context) {
   if (context.input.alerts.empty() || context.input.are_alerts_unknown || context.op.spec.despite_alerts()) return "";
   return absl::StrCat(context.input.alerts, DespiteAlertsHint(context.op));

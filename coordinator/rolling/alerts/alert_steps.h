@@ -19,6 +19,9 @@ extern const OperationStep kAwaitFinalAlertsStep;
 // cause that starts no rollback, because silence says nothing about the release.
 StepResult AwaitKnownAlerts(const NodeRun& run, absl::Time since, StepContext* context);
 
+// Returns when AwaitKnownAlerts stopped waiting for a Prometheus that was silent, or `since` if it did not wait.
+absl::Time AlertsKnownSince(const NodeRun& run, absl::Time since, const StepContext& context);
+
 // Returns the gate's reason to keep a node in service because of alerts.none_of, or "" if there is none.
 std::string FiringAlertsProblem(const StepContext& context);
 

@@ -36,6 +36,8 @@ struct OperationInput {
   // If this is set, `alerts` says why Prometheus has not answered, and it is unknown whether anything fires.
   bool are_alerts_unknown = false;
   StopOnAnswer stop_on;
+  // Prometheus last began to answer again at this time, after an error or a timeout.
+  absl::Time prometheus_returned_at = absl::InfinitePast();
   // This text names a directory that nodes share although each needs its own. It is empty if there is none, and
   // nullopt while the agents are still checking.
   std::optional<std::string> shared_directory = "";

@@ -82,7 +82,8 @@ StepResult AwaitOpenGate(const NodeRun& run, GateScope scope, absl::Time since, 
   if (problems.empty()) return StepResult::Done();
   const bool is_refused =
       HasProblemOfKind(problems, GateProblem::kFirm) && !HasProblemOfKind(problems, GateProblem::kNotSeen);
-  const absl::Time deadline = std::max(since, run.Entered(v1::NODE_STEP_GATE)) + GateTimeout(run, problems, *context);
+  const absl::Time began_at = std::max(AlertsKnownSince(run, since, *context), run.Entered(v1::NODE_STEP_GATE));
+  const absl::Time deadline = began_at + GateTimeout(run, problems, *context);
   if (is_refused || context->now >= deadline)
     return GateClosedFailure(run, MainProblem(problems).code, Describe(problems));
   context->WakeAt(deadline);

@@ -1,5 +1,6 @@
 #include "coordinator/server/rolling/alert_watch.h"
 
+#include <algorithm>
 #include <cstddef>
 
 #include "absl/strings/str_cat.h"
@@ -50,6 +51,7 @@ void AlertWatch::Update(const Operation& operation, const ClusterView& view, Ope
   const bool needs_final_answer = watch.asked_at < last_node_ends && last_node_ends <= clock_.WallNow();
   if (!watch.is_asking && (age >= kAlertQueryInterval || needs_final_answer)) StartQueries(operation, view, &watch);
 
+  input->prometheus_returned_at = watch.returned_at;
   if (age < kAlertAnswerLifetime) {
     const absl::StatusOr<std::string>& firing = watch.answers.firing;
     input->are_alerts_unknown = !firing.ok();
@@ -76,6 +78,9 @@ void AlertWatch::StartQueries(const Operation& operation, const ClusterView& vie
       Watch& current = watches_by_cluster_[cluster];
       if (current.operation_id != id) return;
       current.is_asking = false;
+      const absl::Duration waited = clock_.MonotonicNow() - std::max(current.answered_at, current.began_at);
+      const bool was_silent = !current.answers.ok() || waited >= kAlertAnswerLifetime;
+      if (was_silent && answers.ok()) current.returned_at = clock_.WallNow();
       current.answered_at = clock_.MonotonicNow();
       current.answers = answers;
     });

@@ -40,11 +40,14 @@ class AlertWatch {
     // These are the names of what alerts.none_of has returned. They are empty if nothing fires.
     absl::StatusOr<std::string> firing = std::string();
     StopOnAnswer stop_on;
+
+    bool ok() const { return firing.ok() && stop_on.problem.empty(); }
   };
   struct Watch {
     std::string operation_id;
     bool is_asking = false;
     absl::Time asked_at = absl::InfinitePast();
+    absl::Time returned_at = absl::InfinitePast();
     // These two times are by the monotonic clock.
     absl::Duration began_at;
     absl::Duration answered_at = -absl::InfiniteDuration();

@@ -72,6 +72,21 @@ TEST_F(AlertWatchTest, AnErrorIsNoAnswer) {
   EXPECT_EQ(input_.stop_on.asked_at, absl::InfinitePast());
 }
 
+TEST_F(AlertWatchTest, OnlyTheFirstAnswerAfterAnErrorIsAReturn) {
+  const auto returned_at_after = [this](absl::StatusOr<std::vector<AlertSeries>> answer) {
+    answer_ = std::move(answer);
+    clock_.Advance(absl::Seconds(6));
+    Update();
+    return input_.prometheus_returned_at;
+  };
+  const std::vector<AlertSeries> none;
+  EXPECT_EQ(returned_at_after(none), absl::InfinitePast());
+  EXPECT_EQ(returned_at_after(absl::UnavailableError("refused")), absl::InfinitePast());
+  const absl::Time returned_at = returned_at_after(none);
+  EXPECT_EQ(returned_at, clock_.WallNow());
+  EXPECT_EQ(returned_at_after(none), returned_at);
+}
+
 TEST_F(AlertWatchTest, AFloodOfAlertsIsANewAlert) {
   operation_.alert_baseline.emplace();
   answer_ = absl::ResourceExhaustedError("too many");
