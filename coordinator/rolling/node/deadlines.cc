@@ -11,6 +11,7 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/first_start.h"
 #include "coordinator/rolling/node/return_wait.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
@@ -20,7 +21,10 @@ namespace {
 
 absl::Time NodeLeaveDeadline(const NodeRun& run, const StepContext& context) {
   if (IsWaitingForOtherNodesToStop(run, context)) return absl::InfiniteFuture();
-  return context.op.Since(run, v1::NODE_STEP_ACT) + StopDeadline(context.op.spec);
+  const absl::Time deadline = context.op.Since(run, v1::NODE_STEP_ACT) + StopDeadline(context.op.spec);
+  if (!context.op.ReleaseSwitchOf(run.node).was_requested) return deadline;
+  // A slow stop must not use up the time of the switch that follows it.
+  return std::max(deadline, run.Reached(v1::NODE_STEP_LEAVE) + kSwitchTimeout);
 }
 
 std::string ExplainWhyNodeHasNotLeft(const NodeRun& run, const StepContext& context) {
