@@ -61,7 +61,7 @@ absl::Time NextStandbyRenewalAt(const NodeRun& run, const std::string& purpose, 
   return NextRenewalAt({.ends_at = armed_at + lease}, {.time_left = lease / 2}, RecentAttemptsAt(operation, purpose));
 }
 
-// Returns the ids of the leases that agents ended after losing the coordinator. They must not be renewed, because the
+// Returns the ids of the leases that agents ended after losing the coordinator. They must not be renewed while the
 // node may serve again.
 std::set<std::string> LeasesEndedByAgents(const StepContext& context) {
   std::set<std::string> ids;
@@ -77,12 +77,11 @@ bool WasLeaseLostDuringTask(const NodeRun& run, const LeasedServer& server, cons
   return last_renewal == nullptr || last_renewal->issued_at < run.Reached(v1::NODE_STEP_TASK_OVER);
 }
 
-StepResult RenewLeasesOfServers(const NodeRun& run, StepContext* context) {
-  const std::set<std::string> ended = LeasesEndedByAgents(*context);
+StepResult RenewLeasesOfServers(const NodeRun& run, const std::set<std::string>& except, StepContext* context) {
   StepResult all = StepResult::Done();
   const LbDrain drain = BuildLbDrain(context->op, context->view, run);
   for (const LeasedServer& server : drain.servers) {
-    if (server.lb == nullptr || ended.contains(server.lease_id)) continue;
+    if (server.lb == nullptr || except.contains(server.lease_id)) continue;
     const std::string purpose = ServerPurpose(drain, "renew", server);
     const LeaseNeed need = {.time_left = drain.lease / 2,
                             .is_lost = WasLeaseLostDuringTask(run, server, context->op.LastAttempt(purpose))};
@@ -104,7 +103,7 @@ StepResult RenewTaskLeases(const NodeRun& run, StepContext* context) {
   const Operation& operation = context->op;
   const std::set<std::string> ended = LeasesEndedByAgents(*context);
   StepResult all = StepResult::Waiting("the task to end");
-  all.Merge(RenewLeasesOfServers(run, context));
+  all.Merge(RenewLeasesOfServers(run, ended, context));
   if (context->dc == nullptr || ended.contains(CibLeaseId(operation.id, run.node))) return all;
   const std::string purpose = PurposeOn(operation, run.node, "renew-standby");
   const absl::Time due = NextStandbyRenewalAt(run, purpose, operation);
@@ -161,7 +160,7 @@ StepResult RunTask(const NodeRun& run, StepContext* context) {
   // A reboot ends the lease on the node's own check port, which has to stay closed until the smoke test has passed.
   // If the standby has expired, the node may have clients again, which a renewal would cut off.
   if (AreAllUnitsStopped(context->view, run.node)) {
-    if (StepResult renewal = RenewLeasesOfServers(run, context); renewal.ends_decision()) return renewal;
+    if (StepResult renewal = RenewLeasesOfServers(run, /*except=*/{}, context); renewal.ends_decision()) return renewal;
   }
   return StepResult::Done("the task is over");
 }
