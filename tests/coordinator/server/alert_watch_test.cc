@@ -3,7 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "tests/coordinator/rolling/healthy_view.h"
@@ -27,17 +29,19 @@ class AlertWatchTest : public testing::Test {
   std::vector<std::string> Update() {
     queries_.clear();
     watch_.Update(operation_, view_, &input_);
-    loop_.Post([this] { loop_.Post([this] { loop_.Stop(); }); });
-    loop_.Run();
+    loop_->Post([this] { loop_->Post([this] { loop_->Stop(); }); });
+    loop_->Run();
+    // A loop that was stopped never runs again, so a new one takes its place.
+    loop_.emplace(clock_);
     watch_.Update(operation_, view_, &input_);
     return queries_;
   }
 
   FakeClock clock_;
-  CoreLoop loop_{clock_};
+  std::optional<CoreLoop> loop_{std::in_place, clock_};
   absl::StatusOr<std::vector<AlertSeries>> answer_ = std::vector<AlertSeries>{{"Slow", "Slow{}"}};
   std::vector<std::string> queries_;
-  AlertWatch watch_{loop_, loop_, clock_, [this](const std::string&, const std::string& query) {
+  AlertWatch watch_{*loop_, *loop_, clock_, [this](const std::string&, const std::string& query) {
                       queries_.push_back(query);
                       return answer_;
                     }};
