@@ -47,7 +47,8 @@ void SimCheckPort::Switch(Server* server, bool is_on) {
   if (server->observed.is_open == is_open) return;
   server->observed.is_open = is_open;
   server->observed.changed_at = events_->WallNow();
-  server->checked = false;
+  // A crash of the application closes the port too, but the checks since the server's return remain valid.
+  if (is_open || !is_on) server->checked = false;
 }
 
 absl::Time SimCheckPort::Hold(const std::string& server, AdminState /*state*/, const std::string& lease_id,
