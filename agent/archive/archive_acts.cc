@@ -19,6 +19,11 @@ namespace {
 constexpr int kMaxRemarks = 40;
 constexpr std::size_t kMaxRemarkBytes = 2000;
 
+absl::Status CheckDeadline(const v1::SwitchArchive& act, const Clock& clock) {
+  if (act.has_before() && clock.WallNow() < FromProto(act.before())) return absl::OkStatus();
+  return absl::FailedPreconditionError("too late: the lease that keeps the unit stopped is about to expire");
+}
+
 // Why it may not be done just now; OK otherwise.
 absl::Status CheckMoment(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock) {
   const absl::StatusOr<std::string> state = unit_state(act.unit());
@@ -30,10 +35,7 @@ absl::Status CheckMoment(const v1::SwitchArchive& act, const UnitStateReader& un
     return absl::FailedPreconditionError(
         absl::StrCat(act.unit(), " is ", *state, "; an archive is replaced only while its unit is stopped"));
   }
-  if (!act.has_before() || clock.WallNow() >= FromProto(act.before())) {
-    return absl::FailedPreconditionError("too late: the lease that keeps the unit stopped is about to expire");
-  }
-  return absl::OkStatus();
+  return CheckDeadline(act, clock);
 }
 
 // One part on its way: what it is to be, and what it was when the act began.
@@ -142,6 +144,10 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
   const auto due = std::count_if(changes.begin(), changes.end(), [](const Change& change) { return change.is_due(); });
   // The answer to one that was done and not heard.
   if (due == 0) return With(Done(), changes, Before(changes));
+  // A request that is late from the start prepares nothing, and leaves an interrupted switch to be completed.
+  if (const absl::Status in_time = CheckDeadline(act, clock); !in_time.ok()) {
+    return With(Refused(in_time), changes, Before(changes));
+  }
   const auto refuse = [&changes](const absl::Status& why) {
     for (const Change& change : changes) {
       if (change.is_due()) change.part->Abandon();

@@ -8,7 +8,9 @@
 #include <fstream>
 #include <string>
 
+#include "agent/archive/archive_acts.h"
 #include "agent/configuration/deployed_configuration.h"
+#include "common/proto_time.h"
 #include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
@@ -72,6 +74,22 @@ TEST_F(PendingSwitchTest, WhatWasInterruptedIsCompletedBeforeTheUnitStarts) {
   EXPECT_EQ(Read("a") + Read("b"), "newnew");
   EXPECT_FALSE(HasDropIn());
   EXPECT_THAT(*PendingSwitches(places_), IsEmpty());
+}
+
+TEST_F(PendingSwitchTest, ALateRequestLeavesAnInterruptedSwitchToBeCompleted) {
+  v1::SwitchArchive act = To(Kept("new"));
+  std::ofstream(base_ + "/a") << "new";
+  std::ofstream(base_ + "/b") << "old";
+  ASSERT_TRUE(PendingSwitch(places_, "jetty9", NoReload).Arm(act).ok());
+  *act.mutable_before() = ToProto(absl::UnixEpoch());
+  const auto is_stopped = [](const std::string&) { return absl::StatusOr<std::string>("inactive"); };
+
+  const v1::ActionResult late = SwitchArchive(act, is_stopped, SystemClock(), SystemWrite(), places_, NoReload);
+  EXPECT_THAT(late.message(), testing::HasSubstr("too late"));
+  EXPECT_TRUE(late.has_archive());
+  EXPECT_TRUE(HasDropIn());
+  EXPECT_TRUE(Settle(places_, NoReload).ok());
+  EXPECT_EQ(Read("a") + Read("b"), "newnew");
 }
 
 TEST_F(PendingSwitchTest, RecordsThatCannotBeListedKeepTheUnitFromStarting) {
