@@ -134,6 +134,31 @@ TEST(SmokeTest, AnAbortDoesNotReturnANodeUntested) {
   }
 }
 
+// Returns the number of the journal's append that has the answer to the first switch.
+int AppendOfFirstSwitchAnswer(const SimSetup& setup) {
+  SimWorld world(setup);
+  world.Run();
+  for (const HistoryEvent& event : world.history().events()) {
+    if (absl::StrContains(event.record.action_ended().result().action_id(), "/switch/")) return event.append;
+  }
+  return 0;
+}
+
+// The leases expire while the coordinator is away, so clients reach the node until it is back.
+TEST(SmokeTest, ANodeWhoseSwitchWasNotAnsweredIsNotReturnedUntested) {
+  const SimSetup setup = {.scenario = v1::SCENARIO_ROLLOUT, .smoke_test_takes = kDescribed, .archive_is_faulty = true};
+  SimWorld world(setup);
+  world.KillAtAppend(AppendOfFirstSwitchAnswer(setup), /*before=*/true, absl::Minutes(10));
+  EXPECT_EQ(RunToEnd(&world).code(), v1::RESULT_CODE_SMOKE_TEST_FAILED);
+  bool is_back = false;
+  for (const HistoryEvent& event : world.history().events()) {
+    is_back = is_back || event.kind == HistoryEvent::kRestarted;
+    EXPECT_FALSE(is_back && event.kind == HistoryEvent::kServing && event.text == kSimNew) << event.host;
+  }
+  EXPECT_TRUE(is_back);
+  EXPECT_EQ(world.rollback_outcome(), v1::OPERATION_STATE_PASSED);
+}
+
 TEST(SmokeTest, ANodeThatFailsItStaysOutIfItsRollbackCannotSwitchTheRelease) {
   const auto fail_switch_back = WithInput([](const Operation&, OperationInput* input) {
     for (auto& [id, result] : input->results) {

@@ -10,6 +10,7 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/absence.h"
 
 namespace jettyfleet {
@@ -24,6 +25,8 @@ bool IsFailureHandledByStep(const IssuedAction& issued) {
     return true;
   // A smoke test that could not run is retried, or left out if nobody has described it.
   if (action.has_run_smoke_test()) return true;
+  // An agent refuses this query if the release is not in place. Without its digests, the refusal has another cause.
+  if (IsSwitchQuery(action)) return issued.Answered(v1::ActionResult::OUTCOME_REFUSED) && issued.result.has_archive();
   // A fault or a cleanup that was refused during a Pacemaker transition is sent again when the cluster is idle.
   if ((IsFault(action) || action.has_cleanup_resource()) && issued.result.in_transition()) return true;
   // A fencing request that timed out has not failed: the agent stopped waiting, but the cluster goes on fencing.

@@ -65,7 +65,12 @@ absl::Time LostLeaseDeadlineAt(const NodeRun& run, const StepContext& context) {
   const absl::Duration step = FromProto(context.op.spec.step_deadline());
   const absl::Duration timeout =
       IsBalancerCheckPending(run, context) ? std::max(step, BalancerCheckTimeout(run, context)) : step;
-  return HeardAgainAt(context.op, run, context.view) + timeout;
+  absl::Time since = HeardAgainAt(context.op, run, context.view);
+  // The node's return begins only when the outcome of its switch is known.
+  if (const IssuedAction* const last = context.op.LastAttempt(SwitchPurpose(context.op, run.node))) {
+    since = std::max(since, last->ended ? last->ended_at : last->ReplyDeadline());
+  }
+  return since + timeout;
 }
 
 std::string ExplainLostLease(const NodeRun&, const StepContext&) {
@@ -76,6 +81,8 @@ std::string ExplainLostLease(const NodeRun&, const StepContext&) {
 
 StepResult RecoverFromLostLease(const NodeRun& run, StepContext* context) {
   context->WatchCluster();
+  // A node that starts over gets clients without a smoke test, so it must be known to have its old release.
+  RETURN_UNLESS_DONE(ResolveUnansweredSwitch(run, context));
   if (IsInPlace(context->op, run.node)) {
     // The new release is installed already. Confirm the switch and record the release in the CIB, because otherwise
     // Pacemaker will not start Jetty here.

@@ -6,6 +6,7 @@
 #include "absl/strings/str_join.h"
 #include "common/archive/release_kind.h"
 #include "common/archive/release_version.h"
+#include "common/proto_time.h"
 #include "coordinator/rolling/model/archive_place.h"
 
 namespace jettyfleet {
@@ -72,6 +73,11 @@ bool MayHaveChanged(const Operation& operation, const std::string& node) {
 
 std::string SwitchPurpose(const Operation& operation, const std::string& node) {
   return PurposeOn(operation, node, "switch");
+}
+
+bool IsSwitchQuery(const v1::Action& action) {
+  const v1::SwitchArchive& change = action.switch_archive();
+  return change.has_before() && FromProto(change.before()) == kSwitchQueryDeadline;
 }
 
 }  // namespace jettyfleet

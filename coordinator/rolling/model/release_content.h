@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/time/time.h"
 #include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/model/release_parts.h"
 
@@ -44,6 +45,11 @@ bool MayHaveChanged(const Operation& operation, const std::string& node);
 
 // Returns the prefix of the ids of the actions that switch the node's release.
 std::string SwitchPurpose(const Operation& operation, const std::string& node);
+
+// A switch with this deadline is a query. The agent confirms it if the release is in place, and otherwise refuses it
+// as too late.
+inline constexpr absl::Time kSwitchQueryDeadline = absl::UnixEpoch();
+bool IsSwitchQuery(const v1::Action& action);
 
 }  // namespace jettyfleet
 

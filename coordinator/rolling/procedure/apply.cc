@@ -41,7 +41,7 @@ absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
 bool MustBeRepeatedIfRunRestarts(const v1::Action& action) {
   return action.has_set_lb_server() || action.has_evict_node() || action.has_standby_node() ||
          action.has_cleanup_resource() || action.has_look_at_leftovers() || action.has_predict_transition() ||
-         action.has_plan_task() || action.has_maintain_node();
+         action.has_plan_task() || action.has_maintain_node() || IsSwitchQuery(action);
 }
 
 absl::Status ApplyReturnToWaiting(const v1::JournalRecord& record, Operation* operation) {

@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -59,9 +60,8 @@ StepResult SwitchReleaseWhileEvicted(const NodeRun& run, StepContext* context) {
   return EnsureReleaseSwitched(run, EvictedUntil(run, context->op), context);
 }
 
-}  // namespace
-
-StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> down_until, StepContext* context) {
+// Returns how far the switch on the node has come, or nullopt if a request has to be sent now.
+std::optional<StepResult> AwaitSwitch(const NodeRun& run, StepContext* context) {
   const HostView* const host = ConnectedNode(context->view, run.node);
   if (host == nullptr) return StepResult::Waiting("the node's agent to connect");
   const std::string purpose = SwitchPurpose(context->op, run.node);
@@ -76,6 +76,13 @@ StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> d
     case Goal::kIssue:
       break;
   }
+  return std::nullopt;
+}
+
+}  // namespace
+
+StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> down_until, StepContext* context) {
+  if (std::optional<StepResult> progress = AwaitSwitch(run, context)) return *std::move(progress);
   if (context->resource == nullptr || !down_until.has_value())
     return StepResult::Waiting("confirmation that the instance will remain stopped");
   const absl::Time before = *down_until - kSwitchReserve;
@@ -84,7 +91,18 @@ StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> d
         v1::RESULT_CODE_DEADLINE_MISSED,
         absl::StrCat("the lease expires too soon to change the archive on ", run.node, "; use a longer lease"));
   }
-  return context->Send(run.node, run.node, purpose, SwitchReleaseAction(run, before, *context), kSwitchTimeout);
+  return context->Send(run.node, run.node, SwitchPurpose(context->op, run.node),
+                       SwitchReleaseAction(run, before, *context), kSwitchTimeout);
+}
+
+StepResult ResolveUnansweredSwitch(const NodeRun& run, StepContext* context) {
+  const std::string purpose = SwitchPurpose(context->op, run.node);
+  const IssuedAction* const last = context->op.LastAttempt(purpose);
+  if (last == nullptr || (last->ended && !last->unanswered)) return StepResult::Done();
+  if (std::optional<StepResult> progress = AwaitSwitch(run, context)) return *std::move(progress);
+  if (context->resource == nullptr) return StepResult::Waiting("the resource to appear in the description");
+  return context->Send(run.node, run.node, purpose, SwitchReleaseAction(run, kSwitchQueryDeadline, *context),
+                       kSwitchTimeout);
 }
 
 const Step kSwitchReleaseStep = {

@@ -15,6 +15,10 @@ extern const Step kSwitchReleaseStep;
 // is the time until which the instance is certain to stay down; while it is nullopt, nothing is sent.
 StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> down_until, StepContext* context);
 
+// Asks the node's agent whether a switch that got no answer has put the release in place, and changes nothing on the
+// node. Returns Done when no answer is missing; IsInPlace then has the result.
+StepResult ResolveUnansweredSwitch(const NodeRun& run, StepContext* context);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_STEPS_SWITCH_RELEASE_H_
