@@ -196,6 +196,9 @@ void AbortWhileOneIsOut(SimWorld* world) {
   world->events().After(absl::Seconds(13), [world] { world->coordinator().Abort("operator test: enough"); });
 }
 
+// A cluster of four would have only one vote to spare, and go one node at a time.
+SimSetup TwoAtOnce() { return {.nodes = 5, .clone_max = 5, .scenario = v1::SCENARIO_ROLLOUT, .max_unavailable = 2}; }
+
 std::vector<Case> Cases() {
   constexpr v1::Scenario kRollout = v1::SCENARIO_ROLLOUT;
   const std::vector<std::string> kTwo = {"node-01", "node-02"};
@@ -205,7 +208,7 @@ std::vector<Case> Cases() {
       {"EvictOfWhatHasToBeFilled", {.longest_fill = absl::Seconds(60), .targets = kTwo}},
       {"Standby", {.scenario = v1::SCENARIO_STANDBY, .targets = kTwo}},
       {"Release", {.scenario = kRollout}},
-      {"ReleaseOnTwoAtOnce", {.nodes = 4, .clone_max = 4, .scenario = kRollout, .max_unavailable = 2}},
+      {"ReleaseOnTwoAtOnce", TwoAtOnce()},
       {"StandbyOfTwoApplications", {.scenario = v1::SCENARIO_STANDBY, .others = {3}, .targets = kTwo}},
       {"Restart", {.scenario = kRollout, .rollout = Rollout::kRestart}},
       {"ReleaseWhereNobodyServes", {.scenario = kRollout, .sick = {"node-01", "node-02", "node-03"}}},
@@ -268,6 +271,34 @@ TEST(UnverifiedRelease, GetsNoClientsThroughAnAbsenceOfTheCoordinator) {
       const std::vector<std::string> violations = CheckHistory(world.history(), /*must_end=*/true);
       ASSERT_TRUE(ExposedAfter(world.history(), since) == absl::ZeroDuration() && violations.empty())
           << "away for " << seconds << " s after append " << append << ": " << absl::StrJoin(violations, "; ") << "\n"
+          << Transcript(world.history(), SimWorld::Start());
+    }
+  }
+}
+
+// Depending on the moment, none, one or both nodes of the group have the new release when their leases expire.
+TEST(UnansweredSwitch, EndsNoRolloutOfTwoNodesAtOnce) {
+  const SimSetup setup = TwoAtOnce();
+  SimWorld undisturbed(setup);
+  undisturbed.Run();
+  std::set<int> appends;
+  std::size_t most_down = 0;
+  for (const HistoryEvent& event : undisturbed.history().events()) {
+    if (event.kind == HistoryEvent::kDown) most_down = std::max(most_down, event.nodes.size());
+    const bool is_answer = absl::StrContains(event.record.action_ended().result().action_id(), "/switch/");
+    if (is_answer || event.record.action_issued().action().has_switch_archive()) appends.insert(event.append);
+  }
+  ASSERT_EQ(most_down, 2u);
+  ASSERT_GE(appends.size(), 5u);
+  for (const int append : appends) {
+    for (const bool before : {true, false}) {
+      SimWorld world(setup);
+      world.KillAtAppend(append, before, absl::Minutes(10));
+      world.Run();
+      const std::vector<std::string> violations = CheckHistory(world.history(), /*must_end=*/true);
+      ASSERT_TRUE(world.outcome() == kPassed && violations.empty())
+          << "killed " << (before ? "before" : "after") << " append " << append << ": "
+          << absl::StrJoin(violations, "; ") << "\n"
           << Transcript(world.history(), SimWorld::Start());
     }
   }

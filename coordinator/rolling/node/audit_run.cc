@@ -76,6 +76,13 @@ AuditExpectation ExpectedChangesSinceBaseline(const NodeRun& first, const Operat
       if (is_kept && lease.node == run.node) expected.kept_leases.insert(lease.id);
     }
   }
+  // A node that has lost its lease starts over, and has no run until its next turn.
+  for (const IssuedAction& action : operation.actions) {
+    const bool takes_node_out = action.action.has_evict_node() || action.action.has_standby_node();
+    if (takes_node_out && action.of_past_visit && action.issued_at >= first.Entered(v1::NODE_STEP_GATE)) {
+      expected.visited.insert(action.node);
+    }
+  }
   for (const ServerRef& server : ServersOf(view)) {
     const v1::LeaseFact* const lease = server.Lease(kServerLease);
     const bool is_of_quarantine = lease != nullptr && QuarantineOfLease(view, server.host, *lease) != nullptr;
