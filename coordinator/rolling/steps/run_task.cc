@@ -3,7 +3,6 @@
 #include <set>
 #include <string>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
@@ -90,11 +89,15 @@ StepResult RenewLeasesOfServers(const NodeRun& run, const std::set<std::string>&
   return all;
 }
 
-bool AreAllUnitsStopped(const ClusterView& view, const std::string& node) {
-  const HostView* const host = ConnectedNode(view, node);
-  return host != nullptr && !host->report.units().empty() &&
-         absl::c_all_of(host->report.units(),
-                        [](const v1::UnitFact& unit) { return unit.active_state() == "inactive"; });
+// Returns the ids of the leases on those of the node's servers whose unit is not known to be stopped.
+std::set<std::string> LeasesOfServersThatMayRun(const NodeRun& run, const StepContext& context) {
+  const HostView* const host = ConnectedNode(context.view, run.node);
+  const LbDrain drain = BuildLbDrain(context.op, context.view, run);
+  std::set<std::string> ids;
+  for (const LeasedServer& server : drain.servers) {
+    if (host == nullptr || UnitActive(*host, *server.resource) != v1::ANSWER_NO) ids.insert(server.lease_id);
+  }
+  return ids;
 }
 
 // Renews the node's standby and the leases on its servers while the task runs. If they expired, the load balancer would
@@ -159,9 +162,8 @@ StepResult RunTask(const NodeRun& run, StepContext* context) {
   if (!is_over) return RenewTaskLeases(run, context);
   // A reboot ends the lease on the node's own check port, which has to stay closed until the smoke test has passed.
   // If the standby has expired, the node may have clients again, which a renewal would cut off.
-  if (AreAllUnitsStopped(context->view, run.node)) {
-    if (StepResult renewal = RenewLeasesOfServers(run, /*except=*/{}, context); renewal.ends_decision()) return renewal;
-  }
+  StepResult renewal = RenewLeasesOfServers(run, /*except=*/LeasesOfServersThatMayRun(run, *context), context);
+  if (renewal.ends_decision()) return renewal;
   return StepResult::Done("the task is over");
 }
 

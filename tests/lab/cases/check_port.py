@@ -15,6 +15,7 @@ from suite import harm
 
 PORT = 8079
 SOCKET = f"jettyfleet-check@{PORT}.socket"
+UNRELATED_UNIT = "jetty-exporter.service"
 # The response-time check can fail a good release on a busy machine.
 QUICK = ("--bake", "1s")
 CURL_CANNOT_CONNECT = 7
@@ -148,7 +149,8 @@ def test_full_they_feel_neither_a_release_nor_a_patch_night(lab):
 
 
 def test_a_rebooted_node_keeps_its_port_closed_until_it_is_tested(lab):
-    """The smoke test fails if it finds the port open after the reboot, which removes /run/reboot-required."""
+    """The smoke test fails if it finds the port open after the reboot, which removes /run/reboot-required. The agent
+    also reports a unit that starts at boot and has nothing to do with the port."""
     node, file = lab.other_than_dc(), "/root/check-port.yaml"
     lab.must(node, "mkdir", "-p", PROGRAM.rsplit("/", 1)[0])
     lab.write(node, PROGRAM, f"""#!/bin/sh
@@ -156,6 +158,9 @@ def test_a_rebooted_node_keeps_its_port_closed_until_it_is_tested(lab):
         sleep 3
         if curl -fso /dev/null http://{node}:{PORT}/; then echo "the port is open"; exit 1; fi\n""")
     lab.must(node, "sh", "-c", f"chmod 755 {PROGRAM}; touch /run/reboot-required")
+    lab.write(node, f"/etc/systemd/system/{UNRELATED_UNIT}",
+              "[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n")
+    lab.must(node, "systemctl", "enable", "--now", "-q", UNRELATED_UNIT)
     try:
         with described_ports(lab), unsteered_haproxy(lab):
             text = lab.must("ops-01", "cat", file)
@@ -167,7 +172,8 @@ def test_a_rebooted_node_keeps_its_port_closed_until_it_is_tested(lab):
             check(lab.run(node, "test", "-e", "/run/reboot-required").code == 1, f"{node} was not rebooted")
             check(_ask(lab, node).code == 0, f"the port of {node} is still closed")
     finally:
-        lab.must(node, "rm", "-f", PROGRAM, "/run/reboot-required")
+        lab.must(node, "systemctl", "disable", "--now", "-q", UNRELATED_UNIT)
+        lab.must(node, "rm", "-f", PROGRAM, "/run/reboot-required", f"/etc/systemd/system/{UNRELATED_UNIT}")
 
 
 def test_full_a_fix_is_deployed_while_every_port_is_closed(lab):

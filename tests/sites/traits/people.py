@@ -118,6 +118,15 @@ def slow_reloads(site: Site) -> None:
 
 
 @trait()
+def exporter_beside_jetty(site: Site) -> None:
+    """A unit whose name begins with "jetty" starts at boot, and is not the cluster's."""
+    file = "/etc/systemd/system/jetty-exporter.service"
+    unit = "[Service]\\nExecStart=/bin/sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n"
+    site.jetty.after_chown.append(f"printf '{unit}' > {file}; systemctl enable --now -q jetty-exporter")
+    site.jetty.gone.append(f"systemctl disable --now -q jetty-exporter; rm -f {file}")
+
+
+@trait()
 def logs_are_rotated(site: Site) -> None:
     """journald and HAProxy's log are rotated while it works."""
     site.meanwhile.append(Meanwhile(site.nodes[0], "while sleep 6; do journalctl --rotate; done"))
