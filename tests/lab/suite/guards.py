@@ -41,6 +41,7 @@ GUARDS = {
     "keepalived": "agent/driver agent/sockets deploy/balancers",
     "kills": f"{ENGINE} {LEASES}",
     "kills_faults": f"{ENGINE} {LEASES}",
+    "lost_switch": RELEASES,
     "machines": f"{TASKS} {PACKAGES} coordinator/journal",
     "main_job": f"{ENGINE} {APPLY} coordinator/verify",
     "maintenance": TASKS,
