@@ -35,6 +35,7 @@ constexpr char kLockFile[] = "lock";
 constexpr char kPartExtension[] = ".part";
 constexpr char kStagedExtension[] = ".staged";
 constexpr char kReserve[] = "reserve";
+constexpr int kMaxReleaseDirectories = 1000;
 constexpr int kReserveFiles = 32;
 constexpr uint64_t kReserveBytes = 2 << 20;
 constexpr char kStagedBy[] = "staged-by-";
@@ -54,6 +55,44 @@ bool IsOnSameMount(int directory, const fs::path& path) {
   return renameat(directory, ".", other.get(), ".") < 0 && errno != EXDEV;
 }
 
+// Does the same as OpenPrivateDirectory, but accepts any owner and mode.
+absl::StatusOr<UniqueFd> OpenOrCreateDirectory(int parent, const std::string& name, mode_t create_mode) {
+  const std::string path = fs::path(RealPathOf(parent)) / name;
+  if (create_mode != 0) {
+    // Setting the mode afterwards might meet another directory that was moved here meanwhile.
+    const mode_t mask = umask(0022);
+    const int error = mkdirat(parent, name.c_str(), create_mode) == 0 && fsync(parent) == 0 ? 0 : errno;
+    umask(mask);
+    if (error != 0 && error != EEXIST) return DiskProblem("create", path, error);
+  }
+  UniqueFd opened(openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+  if (!opened.ok() && errno == ENOENT) return absl::NotFoundError(absl::StrCat(path, " does not exist"));
+  if (!opened.ok()) return DiskProblem("open", path, errno);
+  return opened;
+}
+
+bool IsPrivateDirectory(int directory) {
+  struct stat about = {};
+  return fstat(directory, &about) == 0 && about.st_uid == geteuid() && (about.st_mode & 0022) == 0;
+}
+
+// A recursive chown of the mount, such as each upgrade of Debian's jetty9 runs, gives the kept releases to another
+// user. They cannot be trusted any more, but a link may point to them. They are therefore left alone, and a numbered
+// subdirectory takes their place.
+absl::StatusOr<UniqueFd> OpenReleasesAtTopOfMount(const fs::path& top, mode_t create_mode) {
+  const absl::StatusOr<GuardedDirectory> parent = OpenGuardedDirectory(top);
+  if (!parent.ok()) return parent.status();
+  const absl::StatusOr<UniqueFd> hidden = OpenOrCreateDirectory(parent->fd.get(), kStagingFolder, create_mode);
+  if (!hidden.ok()) return hidden.status();
+  absl::StatusOr<UniqueFd> first = OpenOrCreateDirectory(hidden->get(), "WEB-INF", create_mode);
+  if (!first.ok() || IsPrivateDirectory(first->get())) return first;
+  for (int number = 2; number < kMaxReleaseDirectories; ++number) {
+    absl::StatusOr<UniqueFd> later = OpenOrCreateDirectory(first->get(), absl::StrCat(number), create_mode);
+    if (!later.ok() || IsPrivateDirectory(later->get())) return later;
+  }
+  return OpenPrivateDirectory(first->get(), absl::StrCat(kMaxReleaseDirectories), create_mode);
+}
+
 absl::StatusOr<UniqueFd> OpenPrivateDirectoryAt(const fs::path& path, mode_t create_mode) {
   const absl::StatusOr<GuardedDirectory> parent = OpenGuardedDirectory(path.parent_path());
   if (!parent.ok()) return parent.status();
@@ -69,9 +108,7 @@ absl::StatusOr<UniqueFd> OpenReleasesOfMount(int parent, const fs::path& release
   }
   fs::path top = RealPathOf(parent);
   while (top.parent_path().has_filename() && IsOnSameMount(parent, top.parent_path())) top = top.parent_path();
-  const absl::StatusOr<UniqueFd> hidden = OpenPrivateDirectoryAt(top / kStagingFolder, mode);
-  if (!hidden.ok()) return hidden.status();
-  return OpenPrivateDirectory(hidden->get(), "WEB-INF", mode);
+  return OpenReleasesAtTopOfMount(top, mode);
 }
 
 // A site may let the application read its releases through a default ACL of the target's directory.
@@ -93,21 +130,10 @@ std::string RealPathOf(int fd) {
 }
 
 absl::StatusOr<UniqueFd> OpenPrivateDirectory(int parent, const std::string& name, mode_t create_mode) {
-  const std::string path = fs::path(RealPathOf(parent)) / name;
-  if (create_mode != 0) {
-    // Setting the mode afterwards might meet another directory that was moved here meanwhile.
-    const mode_t mask = umask(0022);
-    const int error = mkdirat(parent, name.c_str(), create_mode) == 0 && fsync(parent) == 0 ? 0 : errno;
-    umask(mask);
-    if (error != 0 && error != EEXIST) return DiskProblem("create", path, error);
-  }
-  UniqueFd opened(openat(parent, name.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
-  if (!opened.ok() && errno == ENOENT) return absl::NotFoundError(absl::StrCat(path, " does not exist"));
-  struct stat about = {};
-  if (!opened.ok() || fstat(opened.get(), &about) < 0) return DiskProblem("open", path, errno);
-  if (about.st_uid == geteuid() && (about.st_mode & 0022) == 0) return opened;
-  return absl::FailedPreconditionError(
-      absl::StrCat(path, " is accessible to other users; remove it, and it will be created again"));
+  absl::StatusOr<UniqueFd> opened = OpenOrCreateDirectory(parent, name, create_mode);
+  if (!opened.ok() || IsPrivateDirectory(opened->get())) return opened;
+  return absl::FailedPreconditionError(absl::StrCat(
+      RealPathOf(opened->get()), " is accessible to other users; remove it, and it will be created again"));
 }
 
 absl::StatusOr<KeptDirectory> KeptDirectory::Open(const std::string& target, int parent, const std::string& releases,

@@ -34,7 +34,8 @@ absl::StatusOr<UniqueFd> OpenPrivateDirectory(int parent, const std::string& nam
 
 // The directory is on the target's mount, so that a switch is one rename. It lies in `releases` if that is on the same
 // mount, and otherwise in .jettyfleet/WEB-INF at the top of the mount: no servlet container publishes WEB-INF, even if
-// the mount is its webapps. Only root can write to it, and its content is reached through a descriptor.
+// the mount is its webapps. Only root can write to it, and its content is reached through a descriptor. If WEB-INF has
+// been given to another user, the directory lies in a numbered subdirectory of it.
 class KeptDirectory {
  public:
   static constexpr absl::Duration kLockTimeout = absl::Seconds(20);

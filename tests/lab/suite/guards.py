@@ -45,6 +45,7 @@ GUARDS = {
     "machines": f"{TASKS} {PACKAGES} coordinator/journal",
     "main_job": f"{ENGINE} {APPLY} coordinator/verify",
     "maintenance": TASKS,
+    "new_owner": RELEASES,
     "node_changes": f"{APPLY} {HOLDS} coordinator/rolling/rollout docs/cluster.md docs/reference/nodes.md",
     "other_clusters": "coordinator/rolling/prediction coordinator/rolling/gate",
     "others_files": "agent/guarded agent/archive agent/inspect",

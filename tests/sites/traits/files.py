@@ -143,6 +143,14 @@ def one_webapps_for_all(site: Site) -> None:
     site.true_causes.append(Cause("webapps is shared by"))
 
 
+@trait(one_of="archive", only_for=RELEASES)
+def mount_given_to_jetty(site: Site) -> None:
+    """webapps is a mount, and `chown -R` has reached the kept releases on it (the postinst of Debian's jetty9)."""
+    site.jetty.before_chown.append("mkdir -p webapps/.jettyfleet/WEB-INF")
+    site.jetty.after_chown.append("mount -B webapps webapps")
+    site.jetty.gone.insert(0, f"umount {site.jetty.base}/webapps || true")
+
+
 @trait(only_for=["rollout"])
 def new_configuration(site: Site) -> None:
     """The release is a file of Jetty's settings, and no archive."""
