@@ -140,7 +140,7 @@ def one_webapps_for_all(site: Site) -> None:
     """All nodes mount webapps from one share (Clusters from Scratch, on active/active)."""
     site.jetty.after_chown += [f"mkdir -p {SHARE}; flock {SHARE} cp -a webapps/. {SHARE}/", f"mount -B {SHARE} webapps"]
     site.jetty.gone.insert(0, f"umount {site.jetty.base}/webapps || true; rm -rf {SHARE} || true")
-    site.true_causes.append(Cause("webapps is shared by"))
+    site.true_causes.append(Cause("webapps is (a directory )?shared by"))
 
 
 @trait(one_of="archive", only_for=RELEASES)
