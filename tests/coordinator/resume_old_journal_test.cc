@@ -72,7 +72,7 @@ class FakeLab final : public Dispatcher {
   void Send(const SendAction& sent) override {
     v1::ActionResult result = Execute(sent.host, sent.action);
     result.set_action_id(sent.action.id());
-    result.set_outcome(v1::ActionResult::OUTCOME_DONE);
+    if (result.outcome() != v1::ActionResult::OUTCOME_REFUSED) result.set_outcome(v1::ActionResult::OUTCOME_DONE);
     *result.mutable_began_at() = *result.mutable_ended_at() = ToProto(clock_.WallNow());
     input_.results[sent.action.id()] = result;
   }
@@ -279,7 +279,7 @@ class FakeLab final : public Dispatcher {
         result.mutable_archive()->set_in_place_sha256(nodes_.at(host).archive);
         break;
       case v1::Action::kSwitchArchive:
-        return SwitchArchive(host, action.switch_archive().sha256());
+        return SwitchArchive(host, action.switch_archive());
       case v1::Action::kMarkReleases:
         MarkReleases(action.mark_releases());
         break;
@@ -362,10 +362,17 @@ class FakeLab final : public Dispatcher {
     return result;
   }
 
-  v1::ActionResult SwitchArchive(const std::string& name, const std::string& archive) {
+  v1::ActionResult SwitchArchive(const std::string& name, const v1::SwitchArchive& action) {
+    const std::string& archive = action.sha256();
+    v1::ActionResult result;
+    // After the deadline, an agent changes nothing and only reports what is in place.
+    if (clock_.WallNow() >= FromProto(action.before())) {
+      if (nodes_.at(name).archive != archive) result.set_outcome(v1::ActionResult::OUTCOME_REFUSED);
+      result.mutable_archive()->set_in_place_sha256(nodes_.at(name).archive);
+      return result;
+    }
     EXPECT_FALSE(RunsJetty(name)) << "the archive is replaced while Jetty runs";
     changes_.push_back("switch " + name);
-    v1::ActionResult result;
     const std::string previous = std::exchange(nodes_.at(name).archive, archive);
     if (previous != archive) result.mutable_archive()->set_previous_sha256(previous);
     result.mutable_archive()->set_in_place_sha256(archive);
