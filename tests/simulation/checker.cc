@@ -297,7 +297,8 @@ class Checker {
     // An apply's prediction is made on a copy, and needs no record.
     if (recorded_.count(event.action.id()) > 0 || event.action.has_predict_actions()) return;
     // A full journal does not block an undo: the record of the act authorises it.
-    if (event.undo && journal_was_full_ && recorded_acts_.count(Target(event.action)) > 0) return;
+    const bool is_undo = event.undo || Undoes(event.action);
+    if (is_undo && journal_was_full_ && recorded_acts_.count(Target(event.action)) > 0) return;
     Violated("record-first", absl::StrCat(event.action.id(), " to ", event.host));
   }
 

@@ -53,6 +53,7 @@ constexpr uint64_t kSeedsThatFailed[] = {
     1300018705, 1300024251, 1300037282, 1300041300, 1300049624, 1300024731, 1400000405, 1400001118,
     1400007765, 1400010388, 1400012360, 1400016415, 1400016560, 1400039812, 1500002898, 1500022685,
     1500036815, 1500039429, 1500040476, 1500049971};
+constexpr uint64_t kRolloutSeedsThatFailed[] = {1500022574};
 constexpr uint64_t kChangeSeedsThatFailed[] = {1400027787, 1400038057};
 
 // A series of seeds has a function that draws a setup, and a share of the number of schedules.
@@ -185,6 +186,9 @@ TEST(Simulation, NoSeedThatHasFailedFailsAgain) {
   Totals totals;
   for (const uint64_t seed : kSeedsThatFailed) {
     AddRun(kOperations, seed, RunSetup(kOperations.setup_of(seed), /*show=*/false), &totals);
+  }
+  for (const uint64_t seed : kRolloutSeedsThatFailed) {
+    AddRun(kRollouts, seed, RunSetup(kRollouts.setup_of(seed), /*show=*/false), &totals);
   }
   for (const uint64_t seed : kChangeSeedsThatFailed) {
     AddRun(kChanges, seed, RunSetup(kChanges.setup_of(seed), /*show=*/false), &totals);
