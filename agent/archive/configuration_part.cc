@@ -46,21 +46,21 @@ class ConfigurationPart final : public ReleasePart {
 
   v1::ActionResult FinishStaging(const v1::StageArchive& act) override {
     if (!unit_.facts.error().empty()) return Failed(absl::UnavailableError(unit_.facts.error()));
-    const absl::StatusOr<v1::ConfigurationSet> rendered = ReadAllowed();
-    if (!rendered.ok()) return Refused(rendered.status());
+    const absl::StatusOr<Plan> plan = ReadAllowed();
+    if (!plan.ok()) return Refused(plan.status());
     // The trial takes long, so it runs without the lock.
-    if (absl::Status tried = Try(act, *rendered); !tried.ok()) return Refused(tried);
+    if (absl::Status tried = Try(act, *plan); !tried.ok()) return Refused(tried);
     if (absl::Status locked = Lock(); !locked.ok()) return Failed(locked);
-    const absl::StatusOr<bool> is_there = deployed_.Has(*rendered);
+    const absl::StatusOr<bool> is_there = deployed_.Has(*plan);
     if (!is_there.ok()) return Failed(is_there.status());
     // The first version is often what was there already, and then nothing has to be replaced.
     if (*is_there && !act.only_compare()) {
-      if (absl::Status adopted = deployed_.Adopt(sha256_); !adopted.ok()) return Failed(adopted);
+      if (absl::Status adopted = WithRemarks(deployed_.Adopt(sha256_)); !adopted.ok()) return Failed(adopted);
     }
-    const absl::StatusOr<std::string> in_place = deployed_.HashInPlace(*rendered);
+    const absl::StatusOr<std::string> in_place = deployed_.HashInPlace(plan->files);
     if (!in_place.ok()) return Failed(in_place.status());
     in_place_ = *in_place;
-    const absl::StatusOr<std::vector<std::string>> changes = deployed_.Changes(*rendered, kMaxChangedLines);
+    const absl::StatusOr<std::vector<std::string>> changes = deployed_.Changes(*plan, kMaxChangedLines);
     if (!changes.ok()) return Failed(changes.status());
     v1::ActionResult done = Done();
     done.mutable_archive()->set_in_place_sha256(*in_place);
@@ -78,36 +78,45 @@ class ConfigurationPart final : public ReleasePart {
     return others;
   }
 
-  absl::Status Remove(const std::string& sha256) override { return deployed_.store().Remove(sha256); }
+  absl::Status Remove(const std::string& sha256) override { return WithRemarks(deployed_.RemoveVersion(sha256)); }
 
   absl::Status CheckAllowed() override {
     if (!unit_.facts.error().empty()) return absl::UnavailableError(unit_.facts.error());
     return ReadAllowed().status();
   }
 
-  absl::Status Prepare(const std::string& /*in_place*/) override { return deployed_.Prepare(sha256_); }
+  absl::Status Prepare(const std::string& /*in_place*/) override { return WithRemarks(deployed_.Prepare(sha256_)); }
   void Abandon() override { deployed_.Abandon(sha256_); }
-  absl::Status Put(const std::string& /*in_place*/) override { return deployed_.Put(sha256_); }
+  absl::Status Put(const std::string& /*in_place*/) override { return WithRemarks(deployed_.Put(sha256_)); }
   bool IsAtomic() override { return false; }
 
  private:
-  // Returns the configuration with this node's values, if this node's settings allow it.
-  absl::StatusOr<v1::ConfigurationSet> ReadAllowed() {
-    absl::StatusOr<v1::ConfigurationSet> set = deployed_.FilesToInstall(sha256_);
-    if (!set.ok()) return set;
+  using Plan = DeployedConfiguration::Plan;
+
+  absl::Status WithRemarks(absl::Status status) {
+    for (std::string& remark : deployed_.TakeRemarks()) remarks_.push_back(std::move(remark));
+    return status;
+  }
+
+  // Returns what the configuration would do, if this node's settings allow it.
+  absl::StatusOr<Plan> ReadAllowed() {
+    absl::StatusOr<Plan> plan = deployed_.PlanFor(sha256_);
+    if (!plan.ok()) return plan;
+    // The site's own files that come back need no permission.
+    v1::ConfigurationSet version = plan->files;
+    const int pushed_count = plan->pushed.files_size();
+    version.mutable_files()->DeleteSubrange(pushed_count, version.files_size() - pushed_count);
     const absl::Status allowed =
-        jettyfleet::CheckAllowed(unit_, deployed_.store().target(), *set, places_.configuration_below);
+        jettyfleet::CheckAllowed(unit_, deployed_.store().target(), version, places_.configuration_below);
     if (!allowed.ok()) return allowed;
-    return set;
+    return plan;
   }
 
   // Finds out whether Jetty would start with it. What was on this node before needs no trial.
-  absl::Status Try(const v1::StageArchive& act, const v1::ConfigurationSet& rendered) const {
-    if (rendered.verbatim()) return absl::OkStatus();
-    if (act.comes_with_tree()) return CheckXmlFiles(rendered);
-    const absl::StatusOr<std::vector<std::string>> gone = deployed_.GoneWith(rendered);
-    if (!gone.ok()) return gone.status();
-    return TryConfiguration(unit_, act.target(), rendered, *gone,
+  absl::Status Try(const v1::StageArchive& act, const Plan& plan) const {
+    if (plan.pushed.verbatim()) return absl::OkStatus();
+    if (act.comes_with_tree()) return CheckXmlFiles(plan.files);
+    return TryConfiguration(unit_, act.target(), plan.files, plan.removed,
                             {absl::StrCat(places_.state_dir, "/configuration/preview"), places_.program});
   }
 

@@ -1,9 +1,12 @@
+#include "agent/configuration/configuration_store.h"
+
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <climits>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -15,7 +18,6 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
-#include "agent/configuration/deployed_configuration.h"
 #include "agent/guarded/file_attributes.h"
 #include "agent/json_file.h"
 #include "common/archive/archive_content.h"
@@ -28,6 +30,8 @@ namespace jettyfleet {
 namespace {
 
 constexpr char kSuffix[] = ".set";
+constexpr char kLedgerFile[] = "/ledger.json";
+constexpr char kIncomingFile[] = "/incoming.json";
 
 // `x.ini.jettyfleet-next` is no ini file to Jetty; `.x.ini` would be one.
 constexpr char kNext[] = ".jettyfleet-next";
@@ -91,45 +95,39 @@ absl::Status ConfigurationStore::Publish(PartFile& part, const std::string& sha2
   return part.PublishAs(PathOf(sha256));
 }
 
-absl::StatusOr<v1::ConfigurationLedger> ConfigurationStore::Ledger() const {
+absl::StatusOr<v1::ConfigurationLedger> ConfigurationStore::ReadLedger(const char* name) const {
   v1::ConfigurationLedger ledger;
-  const absl::Status read = ReadJsonFile(absl::StrCat(folder_, "/ledger.json"), &ledger);
+  const absl::Status read = ReadJsonFile(folder_ + name, &ledger);
   if (!read.ok() && !absl::IsNotFound(read)) return read;
   return ledger;
 }
 
-absl::Status ConfigurationStore::SetLedger(v1::ConfigurationLedger ledger) const {
+absl::Status ConfigurationStore::WriteLedger(const char* name, v1::ConfigurationLedger ledger) const {
   ledger.set_schema(kStateSchema);
   ledger.set_target(target_);
-  return WriteJsonFile(absl::StrCat(folder_, "/ledger.json"), ledger);
+  return WriteJsonFile(folder_ + name, ledger);
 }
 
-std::string ConfigurationStore::SiteFilesPath(const std::string& sha256) const {
+absl::StatusOr<v1::ConfigurationLedger> ConfigurationStore::Ledger() const { return ReadLedger(kLedgerFile); }
+
+absl::Status ConfigurationStore::SetLedger(v1::ConfigurationLedger ledger) const {
+  return WriteLedger(kLedgerFile, std::move(ledger));
+}
+
+absl::StatusOr<v1::ConfigurationLedger> ConfigurationStore::Incoming() const { return ReadLedger(kIncomingFile); }
+
+absl::Status ConfigurationStore::SetIncoming(v1::ConfigurationLedger incoming) const {
+  return WriteLedger(kIncomingFile, std::move(incoming));
+}
+
+absl::Status ConfigurationStore::ClearIncoming() const { return RemoveFile(folder_ + kIncomingFile); }
+
+std::string ConfigurationStore::LegacySiteFilesPath(const std::string& sha256) const {
   return absl::StrCat(folder_, "/", sha256, ".site");
 }
 
-absl::StatusOr<v1::ConfigurationSet> ConfigurationStore::SiteFiles(const std::string& sha256) const {
-  const absl::StatusOr<std::string> content = ReadSmallFile(SiteFilesPath(sha256), kLargestConfigurationBytes);
-  if (absl::IsNotFound(content.status())) return v1::ConfigurationSet();
-  if (!content.ok()) return content.status();
-  absl::StatusOr<v1::ConfigurationSet> files = ParseConfiguration(*content);
-  if (files.ok()) return files;
-  return absl::DataLossError(absl::StrCat(SiteFilesPath(sha256), " is damaged; remove it to go on without the copies ",
-                                          "of your own files in ", target_));
-}
-
-absl::Status ConfigurationStore::SetSiteFiles(const std::string& sha256, const v1::ConfigurationSet& files) const {
-  if (files.files().empty()) return RemoveFile(SiteFilesPath(sha256));
-  const std::string content = SerializeConfiguration(files);
-  if (content.size() > kLargestConfigurationBytes) {
-    return absl::FailedPreconditionError(absl::StrCat("the files that this version replaces in ", target_,
-                                                      " are too large to keep for a rollback; move them away"));
-  }
-  return ReplaceFile(SiteFilesPath(sha256), content);
-}
-
 absl::Status ConfigurationStore::Remove(const std::string& sha256) const {
-  if (absl::Status removed = RemoveFile(SiteFilesPath(sha256)); !removed.ok()) return removed;
+  if (absl::Status removed = RemoveFile(LegacySiteFilesPath(sha256)); !removed.ok()) return removed;
   return RemoveFile(PathOf(sha256));
 }
 
@@ -183,6 +181,9 @@ absl::StatusOr<std::optional<v1::ConfigurationFile>> ConfigurationTree::Read(con
   owner.set_group(dress->group);
   owner.set_mode(dress->mode);
   owner.set_context(dress->context);
+  char text[PATH_MAX];
+  const ssize_t length = readlinkat(folder->fd.get(), NameOf(path).c_str(), text, sizeof text);
+  if (length > 0) found.set_link(text, static_cast<std::size_t>(length));
   return found;
 }
 
@@ -234,6 +235,16 @@ absl::Status ConfigurationTree::PrepareNext(const std::string& path, absl::strin
   if (error == 0) return absl::OkStatus();
   unlinkat(folder->fd.get(), next.c_str(), 0);
   return Problem("write a temporary file for", path, error);
+}
+
+absl::Status ConfigurationTree::PrepareNextLink(const std::string& path, const std::string& text) const {
+  if (absl::Status dropped = DropNext(path); !dropped.ok()) return dropped;
+  const absl::StatusOr<GuardedDirectory> folder = FolderOf(path);
+  if (!folder.ok()) return folder.status();
+  const int directory = folder->fd.get();
+  const bool is_ready =
+      symlinkat(text.c_str(), directory, (NameOf(path) + kNext).c_str()) == 0 && fsync(directory) == 0;
+  return is_ready ? absl::OkStatus() : Problem("create a temporary link for", path, errno);
 }
 
 absl::Status ConfigurationTree::DropLeftovers() const {

@@ -121,11 +121,13 @@ absl::StatusOr<std::string> WithOwnValues(absl::string_view text, const OwnValue
 absl::Status CheckPushedConfiguration(absl::string_view content) {
   const absl::StatusOr<v1::ConfigurationSet> set = ParseConfiguration(content);
   if (!set.ok()) return set.status();
-  const bool names_owners = std::any_of(set->files().begin(), set->files().end(),
-                                        [](const v1::ConfigurationFile& file) { return file.has_owner(); });
+  const bool names_owners =
+      std::any_of(set->files().begin(), set->files().end(),
+                  [](const v1::ConfigurationFile& file) { return file.has_owner() || !file.link().empty(); });
   if (!set->verbatim() && !names_owners) return absl::OkStatus();
   return absl::InvalidArgumentError(
-      "the configuration sets file owners or is marked as a copy taken from a node. Neither is allowed in an "
+      "the configuration sets file owners or links, or is marked as a copy taken from a node. That is not allowed in "
+      "an "
       "upload; push the directory with 'jettyfleet archive push FOLDER'");
 }
 

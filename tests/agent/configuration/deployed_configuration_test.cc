@@ -6,9 +6,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <filesystem>
 #include <map>
 #include <string>
+#include <vector>
 
 #include "common/configuration/configuration_set.h"
 #include "common/file.h"
@@ -18,7 +20,9 @@
 namespace jettyfleet {
 namespace {
 
+using testing::AllOf;
 using testing::Contains;
+using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::Not;
 
@@ -54,11 +58,13 @@ class DeployedConfigurationTest : public testing::Test {
     return *sha256;
   }
 
-  void Put(const std::string& sha256) const {
+  // Returns the remarks.
+  std::vector<std::string> Put(const std::string& sha256) const {
     DeployedConfiguration deployed = Open();
-    ASSERT_TRUE(deployed.Prepare(sha256).ok());
+    EXPECT_TRUE(deployed.Prepare(sha256).ok());
     const absl::Status put = deployed.Put(sha256);
-    ASSERT_TRUE(put.ok()) << put;
+    EXPECT_TRUE(put.ok()) << put;
+    return deployed.TakeRemarks();
   }
 
   TemporaryDirectory directory_;
@@ -117,17 +123,81 @@ TEST_F(DeployedConfigurationTest, ARollbackRestoresAFileThatALaterVersionHasTake
   EXPECT_EQ(Read("site.ini"), "by hand for ${node}");
 }
 
-TEST_F(DeployedConfigurationTest, ANewVersionRemovesAFileThatWasTakenOverAndTwoRollbacksRestoreIt) {
+TEST_F(DeployedConfigurationTest, AFileThatWasTakenOverUnchangedStaysTheSites) {
   Write("site.ini", "by hand");
   const std::string first = Push({{"a", "1"}});
   const std::string second = Push({{"a", "1"}, {"site.ini", "by hand"}});
   Put(first);
   ASSERT_TRUE(Open().Adopt(second).ok());
-  Put(Push({{"a", "3"}}));
-  EXPECT_EQ(Read("site.ini"), "(none)");
+  EXPECT_THAT(Put(Push({{"a", "3"}})), Contains(AllOf(HasSubstr("not removed"), HasSubstr(base_ + "/site.ini"))));
+  EXPECT_EQ(Read("site.ini"), "by hand");
   Put(second);
   Put(first);
   EXPECT_EQ(Read("site.ini"), "by hand");
+}
+
+TEST_F(DeployedConfigurationTest, EachRemovalReplacementAndReturnIsNamed) {
+  Write("keystore", "mine", 0600);
+  EXPECT_THAT(Put(Push({{"keystore", "pushed"}, {"old.ini", "1"}})),
+              ElementsAre(AllOf(HasSubstr("replaced"), HasSubstr(base_ + "/keystore"))));
+  std::filesystem::remove(base_ + "/keystore");
+  EXPECT_THAT(Put(Push({{"a", "1"}})), ElementsAre(AllOf(HasSubstr("removed"), HasSubstr(base_ + "/old.ini")),
+                                                   AllOf(HasSubstr("restored"), HasSubstr(base_ + "/keystore"))));
+  EXPECT_EQ(std::filesystem::status(base_ + "/keystore").permissions(), std::filesystem::perms(0600));
+  EXPECT_THAT(Put(Push({{"a", "2"}})), ElementsAre());
+}
+
+TEST_F(DeployedConfigurationTest, ALinkOfTheSiteComesBackAsALink) {
+  const std::string key = directory_ / "node.jks";
+  ASSERT_TRUE(WriteNewFile(key, "old key", 0600).ok());
+  std::filesystem::create_symlink(key, base_ + "/keystore");
+  const std::string mistaken = Push({{"keystore", "pushed"}});
+  const std::string original = *Open().HashInPlace(*Open().store().Read(mistaken));
+  for (const std::string& without : {original, Push({{"a", "1"}})}) {
+    Put(mistaken);
+    EXPECT_EQ(Read("keystore"), "pushed");
+    ASSERT_TRUE(ReplaceFile(key, "renewed for " + without).ok());
+    Put(without);
+    EXPECT_EQ(std::filesystem::read_symlink(base_ + "/keystore"), key);
+    EXPECT_EQ(*Open().HashInPlace({}), without);
+  }
+}
+
+TEST_F(DeployedConfigurationTest, AFixThatWasMadeOnTheNodeAndThenPushedLeavesTheFileJettyfleets) {
+  Put(Push({{"a", "1"}, {"b", "1"}}));
+  Write("b", "fixed");
+  Put(Push({{"a", "2"}, {"b", "fixed"}}));
+  Put(Push({{"a", "3"}}));
+  EXPECT_EQ(Read("b"), "(none)");
+}
+
+// These are the states in which 896db05b and 9b817eaf left a node. Neither wrote the file "site-files".
+TEST_F(DeployedConfigurationTest, TheSitesFilesAreFoundInTheStoreOfAnEarlierRelease) {
+  const std::string folder = Open().store().folder();
+  auto make_older = [&, time = std::filesystem::file_time_type::clock::now() -
+                               std::chrono::hours(9)](const std::string& sha256) mutable {
+    std::filesystem::last_write_time(folder + "/" + sha256 + ".set", time += std::chrono::hours(1));
+    return sha256;
+  };
+  Write("keystore", "exported");
+  Write("site.ini", "by hand");
+  const std::string first = make_older(Push({{"keystore", "exported"}, {"created", "1"}}));
+  const std::string snapshot = make_older(*Open().HashInPlace(*Open().store().Read(first)));
+  Put(first);
+  const std::string second = make_older(Push({{"keystore", "other"}, {"created", "1"}, {"site.ini", "pushed"}}));
+  Put(second);
+  v1::ConfigurationSet replaced;
+  replaced.set_verbatim(true);
+  replaced.add_files()->set_path("site.ini");
+  replaced.mutable_files(0)->set_content("by hand");
+  ASSERT_TRUE(ReplaceFile(folder + "/" + first + ".site", SerializeConfiguration(replaced)).ok());
+  ASSERT_TRUE(std::filesystem::remove(folder + "/site-files"));
+
+  for (const std::string& pruned : {first, snapshot}) ASSERT_TRUE(Open().RemoveVersion(pruned).ok());
+  Put(Push({{"a", "3"}}));
+  EXPECT_EQ(Read("keystore"), "exported");
+  EXPECT_EQ(Read("site.ini"), "by hand");
+  EXPECT_EQ(Read("created"), "(none)");
 }
 
 TEST_F(DeployedConfigurationTest, AFileThatTheSiteHasRemovedDoesNotComeBack) {
@@ -191,7 +261,7 @@ TEST_F(DeployedConfigurationTest, SecretsAreMaskedInWhatWouldChange) {
   v1::ConfigurationSet next;
   next.add_files()->set_path("start.ini");
   next.mutable_files(0)->set_content("port=2\njetty.sslContext.keyStorePassword=new-secret\n");
-  const auto lines = deployed.Changes(next, 100);
+  const auto lines = deployed.Changes({.pushed = next, .files = next}, 100);
   ASSERT_TRUE(lines.ok());
   EXPECT_THAT(*lines, Contains("+port=2"));
   EXPECT_THAT(*lines, Not(Contains(HasSubstr("secret"))));
