@@ -9,6 +9,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "agent/act/outcome.h"
 #include "agent/inspect/digest/tree_digest.h"
 #include "common/proto_time.h"
@@ -18,6 +19,8 @@ namespace {
 
 constexpr int kMaxRemarks = 40;
 constexpr std::size_t kMaxRemarkBytes = 2000;
+// A switch stops removing old releases when it has run for this long, which is half of what the coordinator allows.
+constexpr absl::Duration kRemovalsEndAfter = absl::Seconds(15);
 
 absl::Status CheckDeadline(const v1::SwitchArchive& act, const Clock& clock) {
   if (act.has_before() && clock.WallNow() < FromProto(act.before())) return absl::OkStatus();
@@ -42,6 +45,8 @@ absl::Status CheckMoment(const v1::SwitchArchive& act, const UnitStateReader& un
 struct Change : PartRequest {
   std::unique_ptr<ReleasePart> part;
   std::string before;
+  // This is true if the node has never had the release in place.
+  bool is_new = false;
 
   bool is_due() const { return before != sha256; }
 };
@@ -56,6 +61,7 @@ absl::Status Open(const StagerPlaces& places, const WriteCall& write, Change* ch
   absl::StatusOr<std::string> before = change->part->HashInPlace();
   if (!before.ok()) return before.status();
   change->before = *std::move(before);
+  change->is_new = change->part->kept() != nullptr && change->part->kept()->IsOnlyStaged(change->sha256);
   return absl::OkStatus();
 }
 
@@ -136,6 +142,7 @@ void AddRemarks(const std::vector<std::string>& lines, v1::ActionResult* result)
 
 v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
                                const WriteCall& write, const StagerPlaces& places, absl::Status (*reload)()) {
+  const absl::Time removal_deadline = absl::Now() + kRemovalsEndAfter;
   std::vector<Change> changes;
   for (PartRequest& request : PartsOfSwitch(act)) {
     changes.push_back({std::move(request)});
@@ -181,7 +188,13 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
   if (!at_once) {
     if (absl::Status disarmed = pending.Disarm(); !disarmed.ok()) return Failed(disarmed);
   }
-  const std::vector<std::string> remarks = RemarksOf(changes);
+  std::vector<std::string> remarks = RemarksOf(changes);
+  for (const Change& change : changes) {
+    // A rollback is urgent, and adds no release to the disk.
+    if (!change.is_due() || !change.is_new) continue;
+    const RemovalScope scope = {.includes_served = true, .deadline = removal_deadline};
+    absl::c_copy(change.part->FinishRemovals(scope), std::back_inserter(remarks));
+  }
   for (Change& change : changes) change.part.reset();  // and the locks
   v1::ActionResult result = ReadBack(places, changes);
   AddRemarks(remarks, &result);

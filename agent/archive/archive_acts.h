@@ -60,7 +60,7 @@ absl::StatusOr<std::string> ReadUnitState(const std::string& unit,
 // never are. It is done with the rights of the unit's user, whose files they are. Unavailable: something is left.
 absl::Status RemoveMadeFiles(const UnitState& unit, const std::vector<std::string>& archives);
 
-// Whether Jetty has named `folder` after `archive`, among other things and with other signs in place of some. Pure.
+// Returns true if Jetty has named `folder` after the whole name of `archive`. Pure.
 bool IsMadeOf(const std::string& folder, const std::string& archive);
 
 }  // namespace jettyfleet

@@ -28,7 +28,8 @@ class FilePart final : public ReleasePart {
     if (!in_place->empty()) {
       if (absl::Status copied = area_->KeepInPlace(*in_place, write_); !copied.ok()) return copied;
     }
-    const absl::StatusOr<bool> is_staged = IsStaged();
+    absl::StatusOr<bool> is_staged = IsStaged();
+    if (is_staged.ok() && !*is_staged && IsForKeptRelease(act)) is_staged = area_->Recover(sha256_, write_);
     if (!is_staged.ok()) return is_staged.status();
     return *is_staged ? Availability::kReady : Availability::kMissing;
   }

@@ -35,7 +35,8 @@ constexpr char kLockFile[] = "lock";
 constexpr char kPartExtension[] = ".part";
 constexpr char kStagedExtension[] = ".staged";
 constexpr char kReserve[] = "reserve";
-constexpr int kMaxReleaseDirectories = 1000;
+// Each of them takes up to two open files.
+constexpr int kMaxReleaseDirectories = 200;
 constexpr int kReserveFiles = 32;
 constexpr uint64_t kReserveBytes = 2 << 20;
 constexpr char kStagedBy[] = "staged-by-";
@@ -76,39 +77,53 @@ bool IsPrivateDirectory(int directory) {
   return fstat(directory, &about) == 0 && about.st_uid == geteuid() && (about.st_mode & 0022) == 0;
 }
 
-// A recursive chown of the mount, such as each upgrade of Debian's jetty9 runs, gives the kept releases to another
-// user. They cannot be trusted any more, but a link may point to them. They are therefore left alone, and a numbered
-// subdirectory takes their place.
-absl::StatusOr<UniqueFd> OpenReleasesAtTopOfMount(const fs::path& top, mode_t create_mode) {
-  const absl::StatusOr<GuardedDirectory> parent = OpenGuardedDirectory(top);
-  if (!parent.ok()) return parent.status();
-  const absl::StatusOr<UniqueFd> hidden = OpenOrCreateDirectory(parent->fd.get(), kStagingFolder, create_mode);
-  if (!hidden.ok()) return hidden.status();
-  absl::StatusOr<UniqueFd> first = OpenOrCreateDirectory(hidden->get(), "WEB-INF", create_mode);
-  if (!first.ok() || IsPrivateDirectory(first->get())) return first;
-  for (int number = 2; number < kMaxReleaseDirectories; ++number) {
-    absl::StatusOr<UniqueFd> later = OpenOrCreateDirectory(first->get(), absl::StrCat(number), create_mode);
-    if (!later.ok() || IsPrivateDirectory(later->get())) return later;
+absl::Status AccessibleToOthers(const std::string& path) {
+  return absl::FailedPreconditionError(
+      absl::StrCat(path, " is accessible to other users; remove it, and it will be created again"));
+}
+
+// Holds the directory with the kept directories of all targets on one mount, and those that had this job before.
+struct ReleaseDirectories {
+  UniqueFd trusted;
+  std::vector<UniqueFd> untrusted;
+};
+
+// A recursive chown, such as each upgrade of Debian's jetty9 runs, gives the kept releases to another user. Their
+// directory cannot be trusted any more, but a link may point into it. It is therefore left alone, and a numbered
+// subdirectory takes its place.
+absl::StatusOr<ReleaseDirectories> OpenReleaseDirectories(int parent, const std::string& name, mode_t create_mode) {
+  ReleaseDirectories directories;
+  absl::StatusOr<UniqueFd> next = OpenOrCreateDirectory(parent, name, create_mode);
+  for (int number = 2; next.ok() && !IsPrivateDirectory(next->get()); ++number) {
+    directories.untrusted.push_back(*std::move(next));
+    const auto open_next = number < kMaxReleaseDirectories ? OpenOrCreateDirectory : OpenPrivateDirectory;
+    next = open_next(directories.untrusted.front().get(), absl::StrCat(number), create_mode);
   }
-  return OpenPrivateDirectory(first->get(), absl::StrCat(kMaxReleaseDirectories), create_mode);
+  if (!next.ok()) return next.status();
+  directories.trusted = *std::move(next);
+  return directories;
 }
 
-absl::StatusOr<UniqueFd> OpenPrivateDirectoryAt(const fs::path& path, mode_t create_mode) {
-  const absl::StatusOr<GuardedDirectory> parent = OpenGuardedDirectory(path.parent_path());
-  if (!parent.ok()) return parent.status();
-  return OpenPrivateDirectory(parent->fd.get(), path.filename(), create_mode);
-}
-
-// Opens the directory that has the kept directories of all targets on the mount of `parent`.
-absl::StatusOr<UniqueFd> OpenReleasesOfMount(int parent, const fs::path& releases, bool create) {
+absl::StatusOr<ReleaseDirectories> OpenReleasesOfMount(int parent, const fs::path& releases, bool create) {
   const mode_t mode = create ? 0755 : 0;
   std::error_code error;
   if (IsOnSameMount(parent, fs::exists(releases, error) ? releases : releases.parent_path())) {
-    return OpenPrivateDirectoryAt(releases, mode);
+    const absl::StatusOr<GuardedDirectory> above = OpenGuardedDirectory(releases.parent_path());
+    if (!above.ok()) return above.status();
+    // No chown explains that anybody but the owner can write there, so that is refused.
+    const fs::perms for_others = fs::perms::group_write | fs::perms::others_write;
+    if (fs::exists(releases, error) && (fs::status(releases, error).permissions() & for_others) != fs::perms::none) {
+      return AccessibleToOthers(releases);
+    }
+    return OpenReleaseDirectories(above->fd.get(), releases.filename(), mode);
   }
   fs::path top = RealPathOf(parent);
   while (top.parent_path().has_filename() && IsOnSameMount(parent, top.parent_path())) top = top.parent_path();
-  return OpenReleasesAtTopOfMount(top, mode);
+  const absl::StatusOr<GuardedDirectory> above = OpenGuardedDirectory(top);
+  if (!above.ok()) return above.status();
+  const absl::StatusOr<UniqueFd> hidden = OpenOrCreateDirectory(above->fd.get(), kStagingFolder, mode);
+  if (!hidden.ok()) return hidden.status();
+  return OpenReleaseDirectories(hidden->get(), "WEB-INF", mode);
 }
 
 // A site may let the application read its releases through a default ACL of the target's directory.
@@ -132,21 +147,25 @@ std::string RealPathOf(int fd) {
 absl::StatusOr<UniqueFd> OpenPrivateDirectory(int parent, const std::string& name, mode_t create_mode) {
   absl::StatusOr<UniqueFd> opened = OpenOrCreateDirectory(parent, name, create_mode);
   if (!opened.ok() || IsPrivateDirectory(opened->get())) return opened;
-  return absl::FailedPreconditionError(absl::StrCat(
-      RealPathOf(opened->get()), " is accessible to other users; remove it, and it will be created again"));
+  return AccessibleToOthers(RealPathOf(opened->get()));
 }
 
 absl::StatusOr<KeptDirectory> KeptDirectory::Open(const std::string& target, int parent, const std::string& releases,
                                                   bool create) {
-  const absl::StatusOr<UniqueFd> all = OpenReleasesOfMount(parent, releases, create);
+  const absl::StatusOr<ReleaseDirectories> all = OpenReleasesOfMount(parent, releases, create);
   if (!all.ok()) return all.status();
   const std::string name = fs::path(target).filename();
   const std::string digest = Sha256Hex(absl::StrCat(RealPathOf(parent), "/", name));
   const std::string key = absl::StrCat(name.substr(0, kMaxNameInKey), "-", digest.substr(0, kDigitsInKey));
-  absl::StatusOr<UniqueFd> own = OpenPrivateDirectory(all->get(), key, create ? 0700 : 0);
+  absl::StatusOr<UniqueFd> own = OpenPrivateDirectory(all->trusted.get(), key, create ? 0700 : 0);
   if (!own.ok()) return own.status();
   if (absl::Status copied = CopyDefaultAcl(parent, own->get()); !copied.ok()) return copied;
-  return KeptDirectory(target, *std::move(own));
+  KeptDirectory kept(target, *std::move(own));
+  for (const UniqueFd& directory : all->untrusted) {
+    absl::StatusOr<UniqueFd> earlier = OpenOrCreateDirectory(directory.get(), key, /*create_mode=*/0);
+    if (earlier.ok()) kept.untrusted_.push_back(KeptDirectory(target, *std::move(earlier)));
+  }
+  return kept;
 }
 
 absl::StatusOr<KeptDirectory> KeptDirectory::OpenAt(const std::string& target, const std::string& path) {

@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -34,8 +35,8 @@ absl::StatusOr<UniqueFd> OpenPrivateDirectory(int parent, const std::string& nam
 
 // The directory is on the target's mount, so that a switch is one rename. It lies in `releases` if that is on the same
 // mount, and otherwise in .jettyfleet/WEB-INF at the top of the mount: no servlet container publishes WEB-INF, even if
-// the mount is its webapps. Only root can write to it, and its content is reached through a descriptor. If WEB-INF has
-// been given to another user, the directory lies in a numbered subdirectory of it.
+// the mount is its webapps. Only root can write to it, and its content is reached through a descriptor. If either place
+// has been given to another user, the directory lies in a numbered subdirectory of it.
 class KeptDirectory {
  public:
   static constexpr absl::Duration kLockTimeout = absl::Seconds(20);
@@ -50,6 +51,9 @@ class KeptDirectory {
 
   int fd() const { return fd_.get(); }
   const std::string& path() const { return path_; }
+  // These were the target's kept directories until another user got them. They are only read, and what they hold counts
+  // only if it matches a digest.
+  const std::vector<KeptDirectory>& untrusted() const { return untrusted_; }
 
   // Returns the path by which the file `name` is opened.
   std::string At(absl::string_view name) const;
@@ -93,6 +97,7 @@ class KeptDirectory {
   UniqueFd fd_;
   std::string path_;
   UniqueFd lock_;
+  std::vector<KeptDirectory> untrusted_;
 };
 
 }  // namespace jettyfleet

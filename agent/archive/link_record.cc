@@ -24,6 +24,11 @@ namespace {
 
 constexpr std::size_t kMaxLinkRecordBytes = 16 << 10;
 
+absl::Status RenameRecordFile(const KeptDirectory& kept, const std::string& from, const std::string& to) {
+  if (renameat(kept.fd(), from.c_str(), kept.fd(), to.c_str()) == 0 && fsync(kept.fd()) == 0) return absl::OkStatus();
+  return DiskProblem("rename a record in", kept.path(), errno);
+}
+
 }  // namespace
 
 std::optional<LinkRecord> ReadLinkRecord(const KeptDirectory& kept, const std::string& sha256, const char* suffix) {
@@ -74,10 +79,12 @@ absl::Status MarkLinkRecordAsUsed(const KeptDirectory& kept, const std::string& 
 }
 
 absl::Status RenameLinkRecordAfterPath(const KeptDirectory& kept, const LinkRecord& record, const char* suffix) {
-  const std::string from = record.sha256 + kKeptRecord;
-  const std::string to = Sha256Hex(record.real_path.string()) + suffix;
-  if (renameat(kept.fd(), from.c_str(), kept.fd(), to.c_str()) == 0 && fsync(kept.fd()) == 0) return absl::OkStatus();
-  return DiskProblem("rename a record in", kept.path(), errno);
+  return RenameRecordFile(kept, record.sha256 + kKeptRecord, Sha256Hex(record.real_path.string()) + suffix);
+}
+
+absl::Status ChangeLinkRecordSuffix(const KeptDirectory& kept, const std::string& sha256, const char* from,
+                                    const char* to) {
+  return RenameRecordFile(kept, sha256 + from, sha256 + to);
 }
 
 }  // namespace jettyfleet

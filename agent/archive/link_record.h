@@ -27,7 +27,7 @@ struct LinkRecord {
   absl::Time used_at;
 };
 
-// A release that can be deployed has the first suffix. A tree that is being removed, or what is left of it, has the
+// A release that can be deployed has the first suffix. One that is to be removed, or what is left of it, has the
 // second.
 inline constexpr char kKeptRecord[] = ".link";
 inline constexpr char kRetiredRecord[] = ".retired";
@@ -39,9 +39,11 @@ std::vector<LinkRecord> ReadLinkRecords(const KeptDirectory& kept, const char* s
 absl::Status WriteLinkRecord(const KeptDirectory& kept, const LinkRecord& record);
 absl::Status RemoveLinkRecord(const KeptDirectory& kept, const std::string& sha256, const char* suffix = kKeptRecord);
 
-// These two need no space on the disk. The second makes the release known by the digest of its path.
+// These three need no space on the disk. The second makes the release known by the digest of its path.
 absl::Status MarkLinkRecordAsUsed(const KeptDirectory& kept, const std::string& sha256);
 absl::Status RenameLinkRecordAfterPath(const KeptDirectory& kept, const LinkRecord& record, const char* suffix);
+absl::Status ChangeLinkRecordSuffix(const KeptDirectory& kept, const std::string& sha256, const char* from,
+                                    const char* to);
 
 }  // namespace jettyfleet
 

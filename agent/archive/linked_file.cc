@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "agent/act/outcome.h"
 #include "agent/archive/linked_release.h"
 #include "agent/archive/staging_area.h"
@@ -57,7 +58,7 @@ class LinkedFile final : public LinkedRelease {
  public:
   LinkedFile(const PartRequest& request, const StagerPlaces& places, LinkPlace place)
       : LinkedRelease(request, places, std::move(place)), digests_(kept_.At("digests")) {
-    for (const LinkRecord& record : ReadLinkRecords(kept_)) {
+    for (const LinkRecord& record : KeptAndRetiredRecords()) {
       struct stat about = {};
       if (lstat(PresentPath(record).c_str(), &about) == 0) digests_.Retain(about);
     }
@@ -72,6 +73,7 @@ class LinkedFile final : public LinkedRelease {
       // On a full disk, a rollback leaves this to the switch, which may use the reserve.
       if (absl::Status kept = KeepInPlace(*in_place); !kept.ok() && !IsForKeptRelease(act)) return kept;
     }
+    if (!act.only_compare()) RecoverRecord(act);
     if (OpenIntact(request_.sha256).ok()) return Availability::kReady;
     if (absl::Status allowed = OpenReleaseDirectory().status(); !allowed.ok() && !IsForKeptRelease(act)) return allowed;
     return act.only_compare() ? Availability::kReady : Availability::kMissing;
@@ -110,25 +112,18 @@ class LinkedFile final : public LinkedRelease {
   absl::Status Remove(const std::string& sha256) override {
     const std::optional<LinkRecord> record = ReadLinkRecord(kept_, sha256);
     if (!record.has_value()) return absl::OkStatus();
-    const fs::path path = PresentPath(*record);
-    const absl::StatusOr<GuardedDirectory> directory = OpenGuardedDirectory(path.parent_path());
-    if (record->inode == 0 || !directory.ok() || InodeAt(directory->fd.get(), path.filename()) != record->inode) {
-      return RemoveLinkRecord(kept_, sha256);
+    NoteRetirement(*record);
+    return ChangeLinkRecordSuffix(kept_, sha256, kKeptRecord, kRetiredRecord);
+  }
+
+  std::vector<std::string> FinishRemovals(const RemovalScope& scope) override {
+    std::vector<std::string> lines;
+    for (const LinkRecord& record : ReadLinkRecords(kept_, kRetiredRecord)) {
+      if (!IsInScope(record, scope) || absl::Now() > scope.deadline) continue;
+      const absl::Status removed = RemoveRetired(record, &lines);
+      if (!removed.ok()) lines.push_back(absl::StrCat("an earlier release was not removed: ", removed.message()));
     }
-    if (const std::string user = FindUser(path); !user.empty()) {
-      return absl::FailedPreconditionError(absl::StrCat(path.string(), " is used by ", user));
-    }
-    if (!OpenIntact(sha256).ok()) {
-      std::error_code gone;
-      remarks_.push_back(absl::StrCat(path.string(), " (", BytesText(fs::file_size(path, gone)),
-                                      ") stays, because somebody has changed it; to remove it: rm ",
-                                      ShellWord(path.string())));
-      return RemoveLinkRecord(kept_, sha256);
-    }
-    if (unlinkat(directory->fd.get(), path.filename().c_str(), 0) < 0) return DiskProblem("remove", path, errno);
-    const fs::path settings = LaunchSettingsOf(directory->fd.get(), record->real_path);
-    if (std::error_code error; fs::is_symlink(settings, error)) unlink(settings.c_str());
-    return RemoveLinkRecord(kept_, sha256);
+    return lines;
   }
 
   absl::Status Prepare(const std::string& in_place) override {
@@ -169,6 +164,12 @@ class LinkedFile final : public LinkedRelease {
   }
 
  private:
+  std::vector<LinkRecord> KeptAndRetiredRecords() const {
+    std::vector<LinkRecord> records = ReadLinkRecords(kept_);
+    for (LinkRecord& record : ReadLinkRecords(kept_, kRetiredRecord)) records.push_back(std::move(record));
+    return records;
+  }
+
   static fs::path PresentPath(const LinkRecord& record) {
     const fs::path parked = record.real_path.string() + kParkedSuffix;
     std::error_code error;
@@ -182,9 +183,45 @@ class LinkedFile final : public LinkedRelease {
   // The result is closed if the release is not kept, or has other content.
   UniqueFd OpenIntact(const std::string& sha256) {
     const std::optional<LinkRecord> record = ReadLinkRecord(kept_, sha256);
-    UniqueFd file = record.has_value() ? OpenRelease(PresentPath(*record)) : UniqueFd();
-    if (!file.ok() || digests_.HashOf(file.get(), record->real_path).value_or("") != sha256) return UniqueFd();
+    return record.has_value() ? OpenIntact(*record) : UniqueFd();
+  }
+  UniqueFd OpenIntact(const LinkRecord& record) {
+    UniqueFd file = OpenRelease(PresentPath(record));
+    if (!file.ok() || digests_.HashOf(file.get(), record.real_path).value_or("") != record.sha256) return UniqueFd();
     return file;
+  }
+
+  // Makes the requested release known again if it is still on the disk.
+  void RecoverRecord(const v1::StageArchive& act) {
+    const std::string& sha256 = request_.sha256;
+    if (!ReadLinkRecord(kept_, sha256).has_value() && ReadLinkRecord(kept_, sha256, kRetiredRecord).has_value()) {
+      // If this fails, the release is fetched again.
+      ChangeLinkRecordSuffix(kept_, sha256, kRetiredRecord, kKeptRecord).IgnoreError();
+    }
+    if (IsForKeptRelease(act)) RecoverLinkRecord([this](const LinkRecord& record) { return OpenIntact(record).ok(); });
+  }
+
+  // After an error the record stays, so that a later switch tries again.
+  absl::Status RemoveRetired(const LinkRecord& record, std::vector<std::string>* lines) {
+    const fs::path path = PresentPath(record);
+    const absl::StatusOr<GuardedDirectory> directory = OpenGuardedDirectory(path.parent_path());
+    if (record.inode == 0 || !directory.ok() || InodeAt(directory->fd.get(), path.filename()) != record.inode) {
+      return RemoveLinkRecord(kept_, record.sha256, kRetiredRecord);
+    }
+    if (const std::string user = FindUser(path); !user.empty()) {
+      return absl::FailedPreconditionError(absl::StrCat(path.string(), " is used by ", user));
+    }
+    if (!OpenIntact(record).ok()) {
+      std::error_code gone;
+      lines->push_back(absl::StrCat(path.string(), " (", BytesText(fs::file_size(path, gone)),
+                                    ") stays, because somebody has changed it; to remove it: rm ",
+                                    ShellWord(path.string())));
+      return RemoveLinkRecord(kept_, record.sha256, kRetiredRecord);
+    }
+    if (unlinkat(directory->fd.get(), path.filename().c_str(), 0) < 0) return DiskProblem("remove", path, errno);
+    const fs::path settings = LaunchSettingsOf(directory->fd.get(), record.real_path);
+    if (std::error_code error; fs::is_symlink(settings, error)) unlink(settings.c_str());
+    return RemoveLinkRecord(kept_, record.sha256, kRetiredRecord);
   }
 
   absl::Status CopyAttributesTo(int file) const {
@@ -200,7 +237,7 @@ class LinkedFile final : public LinkedRelease {
   absl::Status Rename(const LinkRecord& record, const fs::path& to) {
     const fs::path from = PresentPath(record);
     if (from == to) return absl::OkStatus();
-    const UniqueFd file = OpenIntact(record.sha256);
+    const UniqueFd file = OpenIntact(record);
     const int directory = parent_.fd.get();
     if (InodeAt(directory, to.filename()) != 0) return DiskProblem("create", to, EEXIST);
     if (renameat(directory, from.filename().c_str(), directory, to.filename().c_str()) < 0 || fsync(directory) < 0) {
@@ -212,7 +249,7 @@ class LinkedFile final : public LinkedRelease {
 
   absl::Status ParkOtherReleases() {
     const std::string deployed = RealPathOf(deployed_.get());
-    for (const LinkRecord& record : ReadLinkRecords(kept_)) {
+    for (const LinkRecord& record : KeptAndRetiredRecords()) {
       const bool is_exposed =
           MayBeLoadedByWildcard(record) && InodeAt(parent_.fd.get(), record.real_path.filename()) != 0;
       if (!is_exposed || record.sha256 == request_.sha256 || record.real_path == deployed) continue;

@@ -173,6 +173,30 @@ std::string LinkedRelease::FindUser(const fs::path& path) const {
   return FindUserOfRelease(path, {RealPathOf(parent_.fd.get()), path.parent_path(), RealPathOf(deployed_.get())});
 }
 
+void LinkedRelease::NoteRetirement(const LinkRecord& record) {
+  if (kept_.IsOnlyStaged(record.sha256)) never_served_.insert(record.real_path);
+}
+
+bool LinkedRelease::IsInScope(const LinkRecord& record, const RemovalScope& scope) const {
+  return scope.includes_served || never_served_.contains(record.real_path);
+}
+
+void LinkedRelease::RecoverLinkRecord(absl::FunctionRef<bool(const LinkRecord&)> matches_digest) {
+  if (ReadLinkRecord(kept_, request_.sha256).has_value()) return;
+  const fs::path directory = fs::path(RealPathOf(deployed_.get())).parent_path();
+  for (const KeptDirectory& earlier : kept_.untrusted()) {
+    const std::optional<LinkRecord> found = ReadLinkRecord(earlier, request_.sha256);
+    if (!found.has_value() || found->real_path.parent_path() != directory || !matches_digest(*found)) continue;
+    // Nothing else in that record is believed. Without an inode, the release counts as the site's and is never removed.
+    const bool is_beside_link = directory == RealPathOf(parent_.fd.get());
+    const LinkRecord record = {.sha256 = request_.sha256,
+                               .real_path = found->real_path,
+                               .link_text = is_beside_link ? found->real_path.filename() : found->real_path};
+    if (absl::Status written = WriteLinkRecord(kept_, record); !written.ok()) remarks_.emplace_back(written.message());
+    return;
+  }
+}
+
 absl::StatusOr<std::vector<std::string>> LinkedRelease::OtherReleases() {
   const absl::StatusOr<std::string> in_place = HashInPlace();
   if (!in_place.ok()) return in_place.status();

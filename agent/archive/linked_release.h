@@ -8,9 +8,11 @@
 #include <cstdint>
 #include <filesystem>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "agent/archive/kept_directory.h"
@@ -60,6 +62,15 @@ class LinkedRelease : public ReleasePart {
   // Names what else uses the release at `path`, or returns an empty string.
   std::string FindUser(const std::filesystem::path& path) const;
 
+  // The first function has to be called before a release is retired. The second then says whether its files may be
+  // removed within `scope`.
+  void NoteRetirement(const LinkRecord& record);
+  bool IsInScope(const LinkRecord& record, const RemovalScope& scope) const;
+
+  // If the requested release has no record, takes one from a kept directory that is no longer trusted. The release has
+  // to lie beside the deployed one, and `matches_digest` has to confirm that it is the requested one.
+  void RecoverLinkRecord(absl::FunctionRef<bool(const LinkRecord&)> matches_digest);
+
   // The first function creates the link to the release, and the second puts it in place. Without a prepared link, the
   // second returns NotFound.
   absl::Status PrepareLink(const LinkRecord& record);
@@ -82,6 +93,8 @@ class LinkedRelease : public ReleasePart {
 
   std::string link_text_;
   struct stat about_link_ = {};
+  // These are the paths of the releases that this action has retired before they ever served.
+  std::set<std::filesystem::path> never_served_;
 };
 
 // Returns 0 if there is no such file.

@@ -17,6 +17,7 @@
 #include "absl/strings/str_join.h"
 #include "agent/act/outcome.h"
 #include "agent/archive/linked_release.h"
+#include "agent/archive/links_into_trees.h"
 #include "agent/archive/release_users.h"
 #include "agent/archive/retired_trees.h"
 #include "agent/archive/tree/site_files.h"
@@ -32,6 +33,8 @@
 
 namespace jettyfleet {
 namespace {
+
+constexpr int64_t kEver = std::numeric_limits<int64_t>::min();
 
 // Holds a tree with the record that it was compared with.
 struct RecordedTree {
@@ -117,6 +120,9 @@ class LinkedTree final : public LinkedRelease {
     // On a full disk, a rollback leaves this to the switch, which may use the reserve.
     const absl::Status kept = act.only_compare() ? absl::OkStatus() : KeepInPlace(in_place);
     if (!kept.ok() && !IsForKeptRelease(act)) return kept;
+    if (IsForKeptRelease(act)) {
+      RecoverLinkRecord([](const LinkRecord& record) { return record.sha256 == Sha256Hex(record.real_path.string()); });
+    }
     if (absl::Status surveyed = SurveyKept({}); !surveyed.ok()) return surveyed;
     const absl::StatusOr<bool> is_usable = next_.has_value() ? IsKeptTreeUsable(act, in_place) : false;
     if (!is_usable.ok()) return is_usable.status();
@@ -155,12 +161,13 @@ class LinkedTree final : public LinkedRelease {
 
   absl::Status Remove(const std::string& sha256) override {
     const std::optional<LinkRecord> record = ReadLinkRecord(kept_, sha256);
-    return record.has_value() ? RetireTree(kept_, *record) : absl::OkStatus();
+    return record.has_value() ? Retire(*record) : absl::OkStatus();
   }
 
-  std::vector<std::string> FinishRemovals() override {
-    std::vector<std::string> lines =
-        RemoveRetiredTrees(kept_, [this](const std::filesystem::path& tree) { return FindUser(tree); });
+  std::vector<std::string> FinishRemovals(const RemovalScope& scope) override {
+    std::vector<std::string> lines = RemoveRetiredTrees(
+        kept_, [&](const LinkRecord& record) { return IsInScope(record, scope); },
+        [this](const std::filesystem::path& tree) { return FindUserOfTree(tree); }, scope.deadline);
     // Earlier versions moved an old tree into the work directory, with its mounts.
     if (const absl::StatusOr<UniqueFd> directory = OpenReleaseDirectory(); directory.ok()) {
       const std::string work = JoinTreePath(RealPathOf(directory->get()), WorkDirectory::NameFor(kept_));
@@ -172,12 +179,13 @@ class LinkedTree final : public LinkedRelease {
   }
 
   absl::Status Prepare(const std::string& in_place) override {
-    if (absl::Status surveyed = SurveyKept(kSurveyDuringSwitch); !surveyed.ok()) return surveyed;
+    const SurveyLimits& limits = HasNextServed() ? kSurveyOfServedTree : kSurveyDuringSwitch;
+    if (absl::Status surveyed = SurveyKept(limits); !surveyed.ok()) return surveyed;
     if (!next_.has_value()) {
       return absl::FailedPreconditionError(
           absl::StrCat(request_.sha256, " has not been fetched to this node, or was removed"));
     }
-    absl::Status status = SurveyDeployed(kSurveyDuringSwitch);
+    absl::Status status = SurveyDeployed(limits);
     if (status.ok()) status = CheckKeptTreeIsUndamaged();
     // Staging has reported what was there then. The application may have written more since, or while it stopped.
     const std::optional<LinkRecord> staged = ReadLinkRecord(kept_, in_place);
@@ -197,7 +205,10 @@ class LinkedTree final : public LinkedRelease {
     return {names.begin(), names.end()};
   }
 
-  absl::Status Put(const std::string& /*in_place*/) override { return PutLink(); }
+  absl::Status Put(const std::string& /*in_place*/) override {
+    const absl::Status put = PutLink();
+    return put.ok() ? ReadLink() : put;
+  }
 
  private:
   static bool HasArchive(const LinkRecord& record) {
@@ -205,6 +216,22 @@ class LinkedTree final : public LinkedRelease {
   }
 
   const SurveyedTree* deployed_tree() const { return deployed_tree_.has_value() ? &*deployed_tree_ : nullptr; }
+
+  bool HasNextServed() const { return !unpacked_.has_value() && !kept_.IsOnlyStaged(request_.sha256); }
+
+  absl::Status Retire(const LinkRecord& record) {
+    NoteRetirement(record);
+    return RetireTree(kept_, record);
+  }
+
+  // The search for links reaches only the upper levels of a tree, but the survey has found the deeper ones too.
+  std::string FindUserOfTree(const std::string& tree) const {
+    for (const auto& link : wanted_links_) {
+      if (PathsThatLinksNeed(RealPathOf(deployed_.get()), {link}, tree).empty()) continue;
+      return absl::StrCat("the link ", JoinTreePath(target_, link.first));
+    }
+    return FindUser(tree);
+  }
 
   absl::StatusOr<UnpackedTree> Unpack(PartFile& archive) const {
     absl::StatusOr<std::unique_ptr<WorkDirectory>> work = CreateWorkDirectory();
@@ -252,6 +279,10 @@ class LinkedTree final : public LinkedRelease {
     TreeLinks described = rules_.links;
     std::erase_if(described, [](const auto& link) { return IsKnownToBeMissing(link.second); });
     wanted_links_ = WantedLinks(deployed_tree(), described);
+    // The deployed tree has no such link, because it has the data itself.
+    if (next_.has_value() && deployed_.ok()) {
+      wanted_links_.merge(LinksToSamePath(next_->tree.real_path, SiteLinksOf(next_->tree), real_path));
+    }
     return absl::OkStatus();
   }
 
@@ -289,8 +320,14 @@ class LinkedTree final : public LinkedRelease {
     return links;
   }
 
+  std::set<std::string> NeededPathsOfNext() const {
+    return PathsThatLinksNeed(next_->tree.real_path, wanted_links_, next_->tree.real_path);
+  }
+
   bool HasDescribedLinks() const {
-    return absl::c_all_of(rules_.links, [this](const auto& link) {
+    const std::set<std::string> needed = NeededPathsOfNext();
+    return absl::c_all_of(rules_.links, [&](const auto& link) {
+      if (needed.contains(link.first)) return true;
       const TreeEntry* const entry = next_->tree.listing.Find(link.first);
       return entry != nullptr && entry->type == TreeEntry::Type::kLink && entry->content == link.second;
     });
@@ -317,7 +354,15 @@ class LinkedTree final : public LinkedRelease {
 
   absl::Status CheckSiteFiles(int64_t since_ns) {
     if (!deployed_tree_.has_value()) return absl::OkStatus();
-    const SiteFiles files = FindSiteFiles(*deployed_tree_, &next_->tree, rules_, wanted_links_, since_ns);
+    // The next tree does not lack what it reaches through a link into the deployed one.
+    SiteRules rules = rules_;
+    const std::string& deployed = deployed_tree_->real_path;
+    for (const auto& link : LinksToSamePath(deployed, wanted_links_, deployed)) {
+      rules.volatile_paths.push_back(link.first);
+    }
+    const SiteFiles files = FindSiteFiles(*deployed_tree_, &next_->tree, rules, wanted_links_, since_ns);
+    // Logs change all the time, so the switch does not name them again.
+    if (since_ns == kEver && !files.ignored.empty()) remarks_.push_back(DescribeIgnoredFiles(files, deployed));
     const bool is_refused = request_.tree_rules.refuse_to_leave_files() && !files.empty();
     // After the switch, the files are found only under the real path.
     for (std::string& line : DescribeSiteFiles(files, is_refused ? target_.string() : deployed_tree_->real_path)) {
@@ -375,8 +420,9 @@ class LinkedTree final : public LinkedRelease {
     if (status.ok() && unpacked_.has_value() && !IsForKeptRelease(act)) status = CheckLayout();
     if (status.ok()) RemarkOnGuess();
     if (status.ok()) RemarkOnSharedUse();
-    if (status.ok()) status = CheckSiteFiles(std::numeric_limits<int64_t>::min());
-    if (status.ok() && (unpacked_.has_value() || !act.only_compare())) status = AdaptNext();
+    if (status.ok()) status = CheckSiteFiles(kEver);
+    // Staging has no gate, and what serves now may use files of a tree that has served. Only the switch changes that.
+    if (status.ok() && !HasNextServed() && (unpacked_.has_value() || !act.only_compare())) status = AdaptNext();
     if (status.ok() && unpacked_.has_value()) {
       const absl::StatusOr<TreeListing> adapted = ListTree(next_->tree.top.get(), kMaxTreeEntries);
       if (!adapted.ok()) return adapted.status();
@@ -391,7 +437,7 @@ class LinkedTree final : public LinkedRelease {
 
   // Gives the next tree the links and permissions that the deployed one has now.
   absl::Status AdaptNext() {
-    const bool has_served = !unpacked_.has_value() && !kept_.IsOnlyStaged(request_.sha256);
+    const bool has_served = HasNextServed();
     const TreeState state = unpacked_.has_value() ? TreeState::kPrivate
                             : has_served          ? TreeState::kHasServed
                                                   : TreeState::kStaged;
@@ -401,9 +447,11 @@ class LinkedTree final : public LinkedRelease {
       if (has_changed.value_or(true)) status.Update(next_->SurveyAgain());
       return status;
     };
-    absl::Status status = survey_if(
-        RemoveObsoleteLinks(next_->tree, ObsoleteLinks(deployed_tree(), next_->tree, wanted_links_), &remarks_));
-    status.Update(survey_if(PlaceLinks(deployed_tree(), next_->tree, wanted_links_, &remarks_)));
+    const std::set<std::string> needed = NeededPathsOfNext();
+    TreeLinks obsolete = ObsoleteLinks(deployed_tree(), next_->tree, wanted_links_);
+    std::erase_if(obsolete, [&needed](const auto& link) { return needed.contains(link.first); });
+    absl::Status status = survey_if(RemoveObsoleteLinks(next_->tree, obsolete, &remarks_));
+    status.Update(survey_if(PlaceLinks(deployed_tree(), next_->tree, wanted_links_, needed, &remarks_)));
     const int parent = unpacked_.has_value() ? unpacked_->work->parent() : parent_.fd.get();
     status.Update(CarryPermissions(deployed_tree(), next_->tree, state,
                                    ReadFileAttributes(parent).value_or(FileAttributes()), &remarks_));
@@ -419,7 +467,7 @@ class LinkedTree final : public LinkedRelease {
     if (const std::optional<LinkRecord> replaced = ReadLinkRecord(kept_, request_.sha256)) {
       const bool is_deployed = replaced->real_path == RealPathOf(deployed_.get());
       const absl::Status renamed =
-          is_deployed ? RenameLinkRecordAfterPath(kept_, *replaced, kKeptRecord) : RetireTree(kept_, *replaced);
+          is_deployed ? RenameLinkRecordAfterPath(kept_, *replaced, kKeptRecord) : Retire(*replaced);
       if (!renamed.ok()) return renamed;
     }
     const WorkDirectory& work = *unpacked_->work;

@@ -6,10 +6,13 @@
 #include <memory>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "absl/time/time.h"
 #include "agent/archive/archive_acts.h"
 #include "agent/guarded/credentials.h"
@@ -23,10 +26,21 @@ namespace {
 
 constexpr absl::Duration kLongestRemoval = absl::Seconds(20);
 
-std::string LettersAndDigits(std::string name) {
+// Jetty keeps hyphens, and its versions replace the other punctuation with dots or with underscores.
+std::string AsPartOfFolderName(std::string name) {
   std::replace_if(
-      name.begin(), name.end(), [](unsigned char c) { return !absl::ascii_isalnum(c); }, '_');
+      name.begin(), name.end(), [](unsigned char c) { return !absl::ascii_isalnum(c) && c != '-'; }, '_');
   return name;
+}
+
+bool IsNumber(absl::string_view text) { return !text.empty() && absl::c_all_of(text, absl::ascii_isdigit); }
+
+// Returns true for "HOST-PORT". A host's name may have hyphens, but an address has none.
+bool IsHostAndPort(absl::string_view text) {
+  const std::vector<absl::string_view> parts = absl::StrSplit(text, '-');
+  const bool is_address = absl::StrContains(parts.front(), '_') &&
+                          parts.front().find_first_not_of("0123456789abcdef_") == absl::string_view::npos;
+  return parts.size() >= 2 && IsNumber(parts.back()) && (parts.size() == 2 || !(is_address || parts[0] == "localhost"));
 }
 
 struct CloseBus {
@@ -48,8 +62,15 @@ absl::StatusOr<std::string> Property(sd_bus* bus, const char* path, const char* 
 }  // namespace
 
 bool IsMadeOf(const std::string& folder, const std::string& archive) {
-  return absl::StartsWith(folder, "jetty-") &&
-         absl::StrContains(LettersAndDigits(folder), absl::StrCat("_", LettersAndDigits(archive), "_"));
+  // The name is "jetty-HOST-PORT-ARCHIVE-CONTEXT-VIRTUAL_HOST-", and the context's path begins with an underscore.
+  const std::string name = AsPartOfFolderName(folder);
+  absl::string_view rest = name;
+  if (!absl::ConsumePrefix(&rest, "jetty-")) return false;
+  const std::string middle = absl::StrCat("-", AsPartOfFolderName(archive), "-_");
+  for (std::size_t at = rest.find(middle); at != absl::string_view::npos; at = rest.find(middle, at + 1)) {
+    if (IsHostAndPort(rest.substr(0, at))) return true;
+  }
+  return false;
 }
 
 absl::Status RemoveMadeFiles(const UnitState& unit, const std::vector<std::string>& archives) {

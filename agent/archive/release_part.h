@@ -52,6 +52,13 @@ struct PartRequest {
 // nothing, and has to work on a full disk.
 inline bool IsForKeptRelease(const v1::StageArchive& act) { return act.size() == 0; }
 
+// Says which removals an action may complete. Nobody knows for sure that nothing uses a release that has served, so
+// such a release is removed while its node is drained.
+struct RemovalScope {
+  bool includes_served = false;
+  absl::Time deadline = absl::InfiniteFuture();
+};
+
 // One action owns the object, and uses it on one thread. Messages are one line.
 class ReleasePart {
  public:
@@ -81,9 +88,10 @@ class ReleasePart {
   // These three need the lock. The list has the digests of what jettyfleet may remove, which is neither the requested
   // release nor the one in place. The one that was used last comes first.
   virtual absl::StatusOr<std::vector<std::string>> OtherReleases() = 0;
+  // A release that lies outside the kept directory is only retired, and FinishRemovals removes it.
   virtual absl::Status Remove(const std::string& sha256) = 0;
   // Completes the removals that were begun by this action or an earlier one. Each line names something that stays.
-  virtual std::vector<std::string> FinishRemovals() { return {}; }
+  virtual std::vector<std::string> FinishRemovals(const RemovalScope& /*scope*/) { return {}; }
 
   // A switch calls the rest with the lock held.
   virtual absl::Status CheckAllowed() { return absl::OkStatus(); }

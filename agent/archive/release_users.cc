@@ -4,8 +4,10 @@
 #include <unistd.h>
 
 #include <cstddef>
+#include <deque>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
@@ -23,6 +25,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kUsualLinkDirectories[] = {"/opt", "/srv", "/usr/local", "/etc", "/var/lib"};
+// The kernel has the same limit.
+constexpr int kMaxFollowedLinks = 40;
 constexpr int kLevelsSearchedForLinks = 3;
 constexpr std::size_t kMaxEntriesSearchedForLinks = 50'000;
 constexpr std::size_t kMaxMapsBytes = 16 << 20;
@@ -86,13 +90,8 @@ bool MayNotAnswer(const Mount& mount) {
 
 class LinkSearch {
  public:
-  LinkSearch(const std::string& release, const std::vector<Mount>& mounts)
-      : release_(release), name_(fs::path(release).filename()) {
-    for (const Mount& mount : mounts) {
-      if (MayNotAnswer(mount) && !IsAtOrBelow(release, mount.point)) avoided_.push_back(mount.point);
-    }
-    avoided_.push_back(release);
-  }
+  explicit LinkSearch(const std::string& release)
+      : release_(release), name_(fs::path(release).filename()), follower_(release) {}
 
   // Searches level by level, so that one large directory does not hide the links above it.
   std::string FindBelow(const std::string& top) const {
@@ -121,22 +120,63 @@ class LinkSearch {
 
  private:
   bool IsAvoided(const fs::path& path) const {
-    return absl::c_any_of(avoided_, [&path](const std::string& point) { return IsAtOrBelow(path.native(), point); });
+    return IsAtOrBelow(path.native(), release_) || follower_.IsAvoided(path);
   }
 
-  // Only a link that names the release is resolved, because another may lead to a file system that does not answer.
+  // Of a chain of links, only the one that names the release has to be found.
   bool LeadsToRelease(const fs::path& link) const {
     std::error_code error;
-    return absl::StrContains(fs::read_symlink(link, error).string(), name_) &&
-           IsAtOrBelow(fs::canonical(link, error).string(), release_);
+    const std::string text = fs::read_symlink(link, error);
+    return absl::StrContains(text, name_) &&
+           !follower_.Follow(fs::canonical(link.parent_path(), error), text).paths_in_release.empty();
   }
 
   const std::string release_;
   const std::string name_;
-  std::vector<std::string> avoided_;
+  const LinkFollower follower_;
 };
 
 }  // namespace
+
+LinkFollower::LinkFollower(std::string release) : release_(std::move(release)) {
+  for (const Mount& mount : MountsOf(0).value_or(std::vector<Mount>())) {
+    if (MayNotAnswer(mount) && !IsAtOrBelow(release_, mount.point)) avoided_.push_back(mount.point);
+  }
+}
+
+bool LinkFollower::IsAvoided(const std::string& path) const {
+  return absl::c_any_of(avoided_, [&path](const std::string& point) { return IsAtOrBelow(path, point); });
+}
+
+LinkFollower::Route LinkFollower::Follow(const std::string& directory, const std::string& text) const {
+  Route route;
+  fs::path position = directory;
+  std::deque<std::string> names;
+  const auto continue_with = [&](const std::string& link_text) {
+    if (absl::StartsWith(link_text, "/")) position = "/";
+    const std::vector<std::string> parts = absl::StrSplit(link_text, '/', absl::SkipEmpty());
+    names.insert(names.begin(), parts.begin(), parts.end());
+  };
+  continue_with(text);
+  for (int links = 0; !names.empty() && links < kMaxFollowedLinks;) {
+    const std::string name = std::move(names.front());
+    names.pop_front();
+    if (name == "..") position = position.parent_path();
+    if (name == "." || name == "..") continue;
+    position /= name;
+    if (IsAtOrBelow(position.native(), release_)) {
+      route.paths_in_release.insert(PathInTree(position, release_).value_or(""));
+    }
+    std::error_code no_link;
+    const std::string next_text = IsAvoided(position) ? fs::path() : fs::read_symlink(position, no_link);
+    if (next_text.empty()) continue;
+    ++links;
+    position = position.parent_path();
+    continue_with(next_text);
+  }
+  route.destination = position;
+  return route;
+}
 
 std::string FindUserOfRelease(const std::string& release, const std::vector<std::string>& link_directories) {
   const absl::StatusOr<std::vector<Mount>> mounts = MountsOf(0);
@@ -145,7 +185,7 @@ std::string FindUserOfRelease(const std::string& release, const std::vector<std:
   if (user.empty()) user = FindUsingProcess(release);
   std::set<std::string> directories(link_directories.begin(), link_directories.end());
   directories.insert(std::begin(kUsualLinkDirectories), std::end(kUsualLinkDirectories));
-  const LinkSearch search(release, *mounts);
+  const LinkSearch search(release);
   for (const std::string& directory : directories) {
     if (user.empty() && !directory.empty()) user = search.FindBelow(directory);
   }

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/clock.h"
 #include "agent/archive/release_users.h"
 #include "agent/archive/tree/tree_record.h"
 #include "agent/archive/tree/tree_removal.h"
@@ -25,6 +26,11 @@ namespace jettyfleet {
 namespace {
 
 constexpr std::size_t kMaxReportedTrees = 5;
+// Counting the files of a tree that stays must not hold up a switch.
+constexpr std::size_t kMaxCountedEntries = 20'000;
+constexpr absl::Duration kTimeForUnlinking = absl::Seconds(5);
+constexpr char kOutOfTime[] = "there was no time to remove all of it, which the next deployment will continue";
+constexpr char kHasSiteFiles[] = "it has files or mounts that are not known to be the release's";
 
 struct OwnTree {
   UniqueFd parent;
@@ -43,32 +49,41 @@ std::optional<OwnTree> OpenOwnTree(const LinkRecord& record) {
 
 // Returns why something of the tree stays, or an empty string if it is gone.
 std::string RemoveOwnFiles(const KeptDirectory& kept, const LinkRecord& record, const OwnTree& tree,
-                           absl::FunctionRef<std::string(const std::filesystem::path&)> find_user) {
+                           absl::FunctionRef<std::string(const std::filesystem::path&)> find_user,
+                           absl::Time deadline) {
   const std::string record_path = TreeRecordPath(kept, record.real_path);
   const std::optional<TreeRecord> content = ReadTreeRecord(record_path, kMaxTreeEntries);
   if (content.has_value() && content->is_unpacked) {
     if (const std::string user = find_user(record.real_path); !user.empty())
       return absl::StrCat("it is used by ", user);
-    const absl::StatusOr<SurveyedTree> surveyed = SurveyTree(tree.top.get(), content, {});
-    const absl::Status removed = surveyed.ok() ? RemoveUnchangedFiles(*surveyed, "") : surveyed.status();
+    if (absl::Now() > deadline) return kOutOfTime;
+    // Some time is left for removing what has been compared, so that each attempt makes progress.
+    const absl::Time hash_until = deadline - kTimeForUnlinking;
+    const absl::StatusOr<SurveyedTree> surveyed = SurveyTree(tree.top.get(), content, {.hash_until = hash_until});
+    const absl::Status removed = surveyed.ok() ? RemoveUnchangedFiles(*surveyed, "", deadline) : surveyed.status();
     if (!removed.ok()) return std::string(removed.message());
+    if (!surveyed->unverified.empty() || absl::Now() > deadline) return kOutOfTime;
   }
   // Whatever is left is the site's, so the record is no longer needed.
   RemoveFile(record_path).IgnoreError();
   if (unlinkat(tree.parent.get(), record.real_path.filename().c_str(), AT_REMOVEDIR) == 0) return "";
-  return "it has files or mounts that are not known to be the release's";
+  return kHasSiteFiles;
 }
 
 // Returns the tree's size, and names its largest file that is not a log.
 std::string DescribeContent(int top) {
   uint64_t bytes = 0;
   std::pair<uint64_t, std::string> largest;
-  ListTree(top, kMaxTreeEntries).value_or(TreeListing()).ForEach([&](const std::string& path, const TreeEntry& entry) {
+  bool is_complete = true;
+  const TreeListing listing = ListTree(top, kMaxCountedEntries).value_or(TreeListing());
+  listing.ForEach([&](const std::string& path, const TreeEntry& entry) {
+    if (entry.type == TreeEntry::Type::kDirectory && !listing.IsListed(path)) is_complete = false;
     if (entry.type != TreeEntry::Type::kFile) return;
     bytes += entry.size;
     if (!IsLogOrTemporaryPath(path)) largest = std::max(largest, {entry.size, path});
   });
-  return absl::StrCat(BytesText(bytes), largest.second.empty() ? "" : ", such as ", largest.second);
+  return absl::StrCat(is_complete ? "" : "at least ", BytesText(bytes), largest.second.empty() ? "" : ", such as ",
+                      largest.second);
 }
 
 }  // namespace
@@ -92,12 +107,21 @@ absl::Status ForgetTreeAt(const KeptDirectory& kept, const std::filesystem::path
 }
 
 std::vector<std::string> RemoveRetiredTrees(const KeptDirectory& kept,
-                                            absl::FunctionRef<std::string(const std::filesystem::path&)> find_user) {
+                                            absl::FunctionRef<bool(const LinkRecord&)> may_change,
+                                            absl::FunctionRef<std::string(const std::filesystem::path&)> find_user,
+                                            absl::Time deadline) {
   std::vector<std::string> lines;
   std::size_t unreported = 0;
   for (const LinkRecord& record : ReadLinkRecords(kept, kRetiredRecord)) {
     const std::optional<OwnTree> tree = OpenOwnTree(record);
-    const std::string reason = tree.has_value() ? RemoveOwnFiles(kept, record, *tree, find_user) : "";
+    std::string reason;
+    if (tree.has_value() && may_change(record)) {
+      reason = RemoveOwnFiles(kept, record, *tree, find_user, deadline);
+    } else if (tree.has_value()) {
+      // A tree that still has its record waits for a switch to remove it.
+      if (VersionOf(TreeRecordPath(kept, record.real_path)).there) continue;
+      reason = kHasSiteFiles;
+    }
     if (reason.empty()) {
       // The site may have put a tree of its own there, and deployed it.
       if (!ReadLinkRecord(kept, record.sha256).has_value())

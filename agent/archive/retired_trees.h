@@ -8,6 +8,7 @@
 
 #include "absl/functional/function_ref.h"
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "agent/archive/kept_directory.h"
 #include "agent/archive/link_record.h"
 
@@ -22,10 +23,12 @@ absl::Status RetireTree(const KeptDirectory& kept, const LinkRecord& record);
 // Forgets whatever tree has been at `real_path` before.
 absl::Status ForgetTreeAt(const KeptDirectory& kept, const std::filesystem::path& real_path);
 
-// Returns a bounded number of lines about what stays, each with its size and a command to remove it. `find_user` names
-// what still uses a tree.
+// Removes the retired trees that `may_change` accepts, until `deadline`. Returns a bounded number of lines about what
+// stays, each with its size and a command to remove it. `find_user` names what still uses a tree.
 std::vector<std::string> RemoveRetiredTrees(const KeptDirectory& kept,
-                                            absl::FunctionRef<std::string(const std::filesystem::path&)> find_user);
+                                            absl::FunctionRef<bool(const LinkRecord&)> may_change,
+                                            absl::FunctionRef<std::string(const std::filesystem::path&)> find_user,
+                                            absl::Time deadline);
 
 // Returns the command that removes `directory`, but not what is mounted in it.
 std::string RemovalCommand(const std::string& directory);

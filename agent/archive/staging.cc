@@ -23,13 +23,15 @@ using Availability = ReleasePart::Availability;
 
 class Staging {
  public:
-  Staging(const v1::StageArchive& act, ReleasePart& part, Fetcher& fetcher, WriteCall write, StagedFor staged_for)
+  Staging(const v1::StageArchive& act, ReleasePart& part, Fetcher& fetcher, WriteCall write, StagedFor staged_for,
+          const StagerPlaces& places)
       : act_(act),
         part_(part),
         kept_(*part.kept()),
         fetcher_(fetcher),
         write_(std::move(write)),
         staged_for_(std::move(staged_for)),
+        places_(places),
         may_remove_(!IsForKeptRelease(act) && !act.only_compare()) {}
 
   v1::ActionResult Run() {
@@ -49,7 +51,7 @@ class Staging {
  private:
   v1::ActionResult Stage() {
     absl::StatusOr<Availability> availability = VerifyAndInstall();
-    while (absl::IsResourceExhausted(availability.status()) && may_remove_ && RemoveOldestRelease()) {
+    while (absl::IsResourceExhausted(availability.status()) && may_remove_ && MakeRoom()) {
       availability = VerifyAndInstall();
     }
     DiscardDownload();
@@ -147,6 +149,10 @@ class Staging {
     std::set<std::string> known(others->begin(), others->end());
     known.insert(act_.sha256());
     kept_.ClearOnlyStagedExcept(known);
+    // The unit cannot start without the release of a switch that was interrupted.
+    for (const v1::SwitchArchive& pending : PendingSwitches(places_).value_or(std::vector<v1::SwitchArchive>())) {
+      for (const PartRequest& part : PartsOfSwitch(pending)) std::erase(*others, part.sha256);
+    }
     absl::c_stable_partition(*others, [this](const std::string& sha256) { return !kept_.IsOnlyStaged(sha256); });
     return *std::move(others);
   }
@@ -159,8 +165,8 @@ class Staging {
     return true;
   }
 
-  void FinishRemovals() {
-    if (kept_.is_locked()) leftovers_ = part_.FinishRemovals();
+  void FinishRemovals(const RemovalScope& scope) {
+    if (kept_.is_locked()) leftovers_ = part_.FinishRemovals(scope);
     kept_.Unlock();
   }
 
@@ -170,17 +176,20 @@ class Staging {
       if (!spare_staged || !kept_.IsOnlyStaged(others[index])) Remove(others[index]);
     }
     kept_.RemoveAbandonedParts(/*except=*/act_.sha256());
-    FinishRemovals();
+    FinishRemovals({.includes_served = false});
   }
 
-  // Makes room on a full disk. The release that served before the deployed one stays, because a rollback needs it.
-  bool RemoveOldestRelease() {
+  // Makes room on a full disk, where no switch could follow otherwise. Releases that are retired already go first. The
+  // one that served before the deployed one stays, because a rollback needs it. Returns false if nothing is left to
+  // try.
+  bool MakeRoom() {
     std::vector<std::string> others = OtherReleasesByValue();
     if (!others.empty() && !kept_.IsOnlyStaged(others.front())) others.erase(others.begin());
-    const bool has_removed =
+    const bool has_tried =
+        !std::exchange(has_removed_retired_, true) ||
         std::any_of(others.rbegin(), others.rend(), [this](const std::string& sha256) { return Remove(sha256); });
-    FinishRemovals();
-    return has_removed;
+    FinishRemovals({.includes_served = true});
+    return has_tried;
   }
 
   const v1::StageArchive& act_;
@@ -189,10 +198,12 @@ class Staging {
   Fetcher& fetcher_;
   const WriteCall write_;
   const StagedFor staged_for_;
+  const StagerPlaces& places_;
   const bool may_remove_;
   std::unique_ptr<PartFile> download_;
   uint64_t moved_bytes_ = 0;
   bool is_refused_ = false;
+  bool has_removed_retired_ = false;
   std::set<std::string> removed_;
   std::vector<std::string> remarks_;
   std::vector<std::string> leftovers_;
@@ -207,7 +218,7 @@ v1::ActionResult StageArchive(const v1::StageArchive& act, Fetcher& fetcher, Wri
   if (!part.ok()) return Refused(part.status());
   const absl::Status content = IsForKeptRelease(act) ? absl::OkStatus() : CheckArchiveContent(act.sha256(), act.size());
   if (!content.ok()) return Refused(content);
-  return Staging(act, **part, fetcher, std::move(write), staged_for).Run();
+  return Staging(act, **part, fetcher, std::move(write), staged_for, places).Run();
 }
 
 v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& places) {
@@ -227,7 +238,7 @@ v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& place
   part.kept()->RemoveAbandonedParts(/*except=*/"");
   v1::ActionResult done = Done();
   AddRemarks(part.remarks(), &done);
-  AddRemarks(part.FinishRemovals(), &done);
+  AddRemarks(part.FinishRemovals({.includes_served = false}), &done);
   return done;
 }
 

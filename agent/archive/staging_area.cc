@@ -145,6 +145,29 @@ absl::Status StagingArea::KeepInPlace(const std::string& sha256, const WriteCall
   return Copy(deployed_.fd(), sha256, write);
 }
 
+absl::StatusOr<bool> StagingArea::Recover(const std::string& sha256, const WriteCall& write) {
+  for (const KeptDirectory& earlier : kept_->untrusted()) {
+    const UniqueFd file(
+        openat(earlier.fd(), StagedName(sha256).c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY));
+    struct stat about = {};
+    if (!file.ok() || fstat(file.get(), &about) < 0 || !S_ISREG(about.st_mode)) continue;
+    const auto size = static_cast<uint64_t>(about.st_size);
+    if (!CheckArchiveContent(sha256, size).ok()) continue;
+    const absl::StatusOr<std::unique_ptr<PartFile>> part = PartFile::Open(At(sha256 + kPartSuffix), write);
+    if (!part.ok()) return Told(part.status());
+    // The copy is hashed and not the original, which its owner can change at any time.
+    const absl::Status copied = Fill(**part, file.get(), size);
+    const absl::StatusOr<Sha256> hash = copied.ok() ? HashDescriptor((*part)->fd(), target_, size) : copied;
+    if (hash.ok() && hash->HexSoFar() == sha256) {
+      if (absl::Status published = Publish(**part, sha256); !published.ok()) return published;
+      return true;
+    }
+    (*part)->Discard().IgnoreError();
+    if (absl::IsResourceExhausted(copied)) return Told(copied);
+  }
+  return false;
+}
+
 absl::Status StagingArea::MakeReady(const std::string& sha256, const WriteCall& write) {
   if (IsInPlace(sha256)) return absl::OkStatus();
   const absl::StatusOr<UniqueFd> staged = OpenStaged(sha256);

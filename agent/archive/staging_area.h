@@ -123,6 +123,8 @@ class StagingArea {
   absl::Status Publish(PartFile& part, const std::string& sha256);
   // Keeps a copy of what is in place, whose digest this is, unless it is there.
   absl::Status KeepInPlace(const std::string& sha256, const WriteCall& write);
+  // Copies the release from a kept directory that is no longer trusted. Returns false if none has it intact.
+  absl::StatusOr<bool> Recover(const std::string& sha256, const WriteCall& write);
   // Sees to it that the staged one is a file of ours alone, and dressed as what is in place; by a copy where it is not.
   absl::Status MakeReady(const std::string& sha256, const WriteCall& write);
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -17,6 +18,7 @@ namespace jettyfleet {
 namespace {
 
 constexpr std::size_t kMaxListedPaths = 20;
+constexpr std::size_t kMaxIgnoredListBytes = 1200;
 constexpr std::size_t kMaxPathInRefusal = 120;
 constexpr std::size_t kMaxMovedPathBytes = 400;
 
@@ -97,6 +99,11 @@ bool MayHoldSiteData(const SurveyedTree& tree, const std::string& path, const Tr
   return entry.origin != TreeEntry::Origin::kRelease && entry.type != TreeEntry::Type::kSpecial;
 }
 
+std::string TopmostLogOrTemporaryPath(std::string path) {
+  while (!ParentTreePath(path).empty() && IsLogOrTemporaryPath(ParentTreePath(path))) path = ParentTreePath(path);
+  return path;
+}
+
 std::string DescribeGroup(const std::string& tree, const std::string& path, const SiteFiles::Group& group) {
   if (group.files == 1) {
     return absl::StrCat(JoinTreePath(tree, group.example), " (",
@@ -160,8 +167,13 @@ SiteFiles FindSiteFiles(const SurveyedTree& tree, const SurveyedTree* next, cons
       if (!rules.IsDescribedAsVolatile(path) && !is_mounted_in_next) found.mounts.push_back(path);
       return;
     }
-    if (!MayHoldSiteData(tree, path, entry) || entry.changed_ns < since_ns || rules.IsVolatile(path)) return;
+    if (!MayHoldSiteData(tree, path, entry) || entry.changed_ns < since_ns) return;
     if (entry.type == TreeEntry::Type::kLink && wanted.contains(path)) return;
+    if (rules.IsVolatile(path)) {
+      const bool is_guess = IsLogOrTemporaryPath(path) && !rules.IsDescribedAsVolatile(path);
+      if (is_guess && !IsMarkerFile(entry.name)) found.ignored.insert(TopmostLogOrTemporaryPath(path));
+      return;
+    }
     if (search.IsUnpackedFromWar(path, entry) || search.IsSameInNext(path, entry)) return;
     // Without a record, code that the next release replaces cannot be told from code that was changed.
     const bool is_replaced = !tree.is_unpacked && next != nullptr && next->listing.Find(path) != nullptr;
@@ -191,6 +203,25 @@ std::vector<std::string> DescribeSiteFiles(const SiteFiles& files, const std::st
   }
   for (std::string& line : lines) line = ShownName("not in the next tree: " + line);
   return lines;
+}
+
+std::string DescribeIgnoredFiles(const SiteFiles& files, const std::string& tree) {
+  // Paths that differ only in their numbers are named once, so that rotated logs do not hide the other files.
+  std::set<std::string> patterns;
+  std::string list;
+  bool has_more = false;
+  for (const std::string& path : files.ignored) {
+    std::string pattern = path;
+    std::erase_if(pattern, absl::ascii_isdigit);
+    if (list.size() < kMaxIgnoredListBytes && patterns.insert(pattern).second) {
+      absl::StrAppend(&list, list.empty() ? "" : ", ", JoinTreePath(tree, path));
+    } else {
+      has_more = true;
+    }
+  }
+  return ShownName(absl::StrCat("taken for logs or temporary files, and left in the old tree: ", list,
+                                has_more ? " and more" : "", "; if that is data, keep it outside the tree and ",
+                                "link to it, and otherwise list it under paths.volatile"));
 }
 
 std::string DescribeRefusal(const SiteFiles& files, const std::string& target) {

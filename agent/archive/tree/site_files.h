@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <limits>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,8 @@ struct SiteFiles {
   std::map<std::string, Group> groups;
   std::vector<std::string> mounts;
   std::vector<std::string> changed_code;
+  // These files and directories do not count, only because their names are those of logs or temporary files.
+  std::set<std::string> ignored;
 };
 
 // Returns the files, links and mounts of the site's in `tree`, except those that are volatile or among the `wanted`
@@ -53,6 +56,9 @@ SiteFiles FindSiteFiles(const SurveyedTree& tree, const SurveyedTree* next, cons
 
 // Returns a bounded list for people. `tree` is the path under which they find the files.
 std::vector<std::string> DescribeSiteFiles(const SiteFiles& files, const std::string& tree);
+
+// Returns one line that names the ignored paths, of which there must be at least one.
+std::string DescribeIgnoredFiles(const SiteFiles& files, const std::string& tree);
 
 // Returns one line that names the first of the files, which must not be empty.
 std::string DescribeRefusal(const SiteFiles& files, const std::string& target);

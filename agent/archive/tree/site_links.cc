@@ -187,7 +187,7 @@ absl::StatusOr<bool> RemoveObsoleteLinks(const SurveyedTree& next, const TreeLin
 }
 
 absl::StatusOr<bool> PlaceLinks(const SurveyedTree* deployed, const SurveyedTree& next, const TreeLinks& wanted,
-                                std::vector<std::string>* remarks) {
+                                const std::set<std::string>& needed, std::vector<std::string>* remarks) {
   absl::Status status;
   bool has_changed = false;
   for (const MissingEntry& entry : next.missing) {
@@ -199,6 +199,11 @@ absl::StatusOr<bool> PlaceLinks(const SurveyedTree* deployed, const SurveyedTree
     has_changed = true;
   }
   for (const auto& [path, text] : wanted) {
+    if (needed.contains(path)) {
+      remarks->push_back(ShownName(absl::StrCat(JoinTreePath(next.real_path, path), " stays as it is and gets no link ",
+                                                "to ", text, ", because one of your links leads to it")));
+      continue;
+    }
     const absl::StatusOr<bool> placed = PlaceLink(deployed, next, path, text, remarks);
     status.Update(placed.status());
     has_changed |= placed.value_or(true);

@@ -3,6 +3,7 @@
 #define JETTYFLEET_AGENT_ARCHIVE_TREE_SITE_LINKS_H_
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -41,9 +42,10 @@ absl::StatusOr<bool> RemoveObsoleteLinks(const SurveyedTree& next, const TreeLin
                                          std::vector<std::string>* remarks);
 
 // Creates the wanted links, and the directories of the release that are gone but held no files. Unchanged files of the
-// release make way for a link, and anything else is renamed. Returns whether the tree has changed.
+// release make way for a link, and anything else is renamed. The `needed` paths, to which links lead, stay as they are.
+// Returns whether the tree has changed.
 absl::StatusOr<bool> PlaceLinks(const SurveyedTree* deployed, const SurveyedTree& next, const TreeLinks& wanted,
-                                std::vector<std::string>* remarks);
+                                const std::set<std::string>& needed, std::vector<std::string>* remarks);
 
 }  // namespace jettyfleet
 

@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "absl/functional/function_ref.h"
+#include "absl/time/clock.h"
 #include "agent/archive/tree/site_links.h"
 #include "common/archive/tree_paths.h"
 
@@ -42,10 +43,11 @@ absl::Status RemoveSelected(int top, const TreeListing& listing,
 
 }  // namespace
 
-absl::Status RemoveUnchangedFiles(const SurveyedTree& tree, const std::string& path) {
-  if (!tree.is_unpacked || !tree.is_exact) return absl::OkStatus();
+absl::Status RemoveUnchangedFiles(const SurveyedTree& tree, const std::string& path, absl::Time deadline) {
+  if (!tree.is_unpacked) return absl::OkStatus();
   return RemoveSelected(tree.top.get(), tree.listing, [&](const std::string& inner, const TreeEntry& entry) {
     if (!path.empty() && !IsAtOrBelow(inner, path)) return false;
+    if (tree.unverified.contains(inner) || absl::Now() > deadline) return false;
     if (entry.type == TreeEntry::Type::kDirectory || entry.origin == TreeEntry::Origin::kRelease) return true;
     // A check removes its marker through the link, which may have been switched by then.
     if (IsMarkerFile(entry.name)) return true;

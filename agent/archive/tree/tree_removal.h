@@ -5,14 +5,16 @@
 #include <string>
 
 #include "absl/status/status.h"
+#include "absl/time/time.h"
 #include "agent/archive/tree/tree_survey.h"
 
 namespace jettyfleet {
 
 // Removes the unchanged files of the release at and below `path`, the links that lead out of the tree, and the
 // directories that are empty afterwards. The top of the tree stays. Nothing is removed unless jettyfleet has unpacked
-// the tree and the survey is exact. After an error the function goes on, and returns the first.
-absl::Status RemoveUnchangedFiles(const SurveyedTree& tree, const std::string& path);
+// the tree, and nothing after `deadline`. After an error the function goes on, and returns the first.
+absl::Status RemoveUnchangedFiles(const SurveyedTree& tree, const std::string& path,
+                                  absl::Time deadline = absl::InfiniteFuture());
 
 // Removes everything but mount points from a directory in which only jettyfleet writes.
 absl::Status EmptyPrivateDirectory(int directory);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/time/clock.h"
 #include "agent/archive/kept_directory.h"
 #include "agent/archive/tree/installation_guess.h"
 #include "common/archive/tree_paths.h"
@@ -55,8 +56,8 @@ class RecordComparison {
         entry.changed_ns == recorded.changed_ns) {
       return true;
     }
-    if (entry.size > bytes_to_hash_) {
-      tree_.is_exact = false;
+    if (entry.size > bytes_to_hash_ || absl::Now() > tree_.limits.hash_until) {
+      tree_.unverified.insert(JoinTreePath(path, entry.name));
       return true;
     }
     bytes_to_hash_ -= entry.size;

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "absl/time/time.h"
 #include "agent/archive/tree/tree_listing.h"
 #include "agent/archive/tree/tree_record.h"
 #include "common/unique_fd.h"
@@ -21,11 +22,15 @@ struct SurveyLimits {
   std::size_t max_entries = kMaxTreeEntries;
   // Beyond this, a file that has its recorded size counts as unchanged.
   uint64_t max_hashed_bytes = std::numeric_limits<uint64_t>::max();
+  // The same holds after this time.
+  absl::Time hash_until = absl::InfiniteFuture();
 };
 
 // A switch happens while the node is out, so it examines only the upper levels of a large tree. The staging before it
 // has examined all of them.
 inline constexpr SurveyLimits kSurveyDuringSwitch = {.max_entries = 2'000, .max_hashed_bytes = 8 << 20};
+// Staging does not adapt a tree that has served, so the switch to such a tree has to look deeper.
+inline constexpr SurveyLimits kSurveyOfServedTree = {.max_entries = 100'000, .max_hashed_bytes = 8 << 20};
 
 struct MissingEntry {
   std::string path;
@@ -43,8 +48,8 @@ struct SurveyedTree {
   SurveyLimits limits;
   // This is true if the tree was compared with a record of what jettyfleet has unpacked.
   bool is_unpacked = false;
-  // This is true if every file that counts as unchanged is known to be.
-  bool is_exact = true;
+  // These files count as unchanged, although a limit has kept their content from being compared.
+  std::set<std::string> unverified;
   // Each entry has its origin.
   TreeListing listing;
   // Of a missing directory, only the directory itself is named.

@@ -36,9 +36,7 @@ TEST_F(LinkedFileTest, StaysBesideItsLibraries) {
   Relink("../srv/app-1.jar");
   WriteBytes(At("srv/app-1.conf"), "JAVA_OPTS=-Xmx1g");
   keep_ = 0;
-  Deploy("between");
-  Deploy("two");
-  Deploy("two");
+  for (const char* const content : {"between", "later", "two"}) Deploy(content);
   EXPECT_EQ(ReadBytes(At("srv/" + NameOf("two") + ".conf")), "JAVA_OPTS=-Xmx1g");
   EXPECT_FALSE(fs::is_symlink(At("srv/" + NameOf("between") + ".conf")));
   EXPECT_TRUE(fs::equivalent(target_, At("srv/" + NameOf("two") + ".jar")));
@@ -87,11 +85,22 @@ TEST_F(LinkedFileTest, AJarThatWasChangedOrIsInUseIsReportedAndNotRemoved) {
   WriteBytes(changed, "patched");
   fs::create_symlink(used, At("opt/batch"));
   keep_ = 0;
-  const v1::ActionResult staged = Stage("five");
-  EXPECT_THAT(staged, Succeeds());
-  EXPECT_THAT(RemarksOf(staged), testing::AllOf(HasSubstr("rm " + changed), HasSubstr(At("opt/batch"))));
+  ASSERT_THAT(Stage("five"), Succeeds());
+  const v1::ActionResult switched = Switch(Sha256Of("five"));
+  EXPECT_THAT(switched, Succeeds());
+  EXPECT_THAT(RemarksOf(switched), testing::AllOf(HasSubstr("rm " + changed), HasSubstr(At("opt/batch"))));
   EXPECT_EQ(ReadBytes(changed), "patched");
   EXPECT_EQ(ReadBytes(used), "three");
+}
+
+TEST_F(LinkedFileTest, AJarThatHasServedOutlivesStagingAndCanStillBeRestored) {
+  for (const char* const content : {"two", "three"}) Deploy(content);
+  keep_ = 0;
+  ASSERT_THAT(Stage("four"), Succeeds());
+  EXPECT_EQ(ReadBytes(At("opt/" + NameOf("two") + ".jar.kept")), "two");
+  store_.clear();
+  EXPECT_THAT(RollBack(Sha256Of("two")), Succeeds());
+  EXPECT_THAT(OnClassPath(), ElementsAre("two"));
 }
 
 }  // namespace

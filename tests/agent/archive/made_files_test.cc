@@ -13,5 +13,15 @@ TEST(MadeFilesTest, AFolderIsKnownByTheArchive) {
   EXPECT_FALSE(IsMadeOf("uploads-counter.war-", "counter.war"));
 }
 
+TEST(MadeFilesTest, OnlyTheWholeNameCounts) {
+  for (const char* const other : {"shop", "admin.war", "shop.war", "shop-admin"}) {
+    EXPECT_FALSE(IsMadeOf("jetty-0_0_0_0-8080-shop-admin_war-_shop-admin-any-", other)) << other;
+  }
+  EXPECT_FALSE(IsMadeOf("jetty-0_0_0_0-8080-shop-2-admin_war-_shop-2-admin-any-", "admin.war"));
+  EXPECT_FALSE(IsMadeOf("jetty-0_0_0_0-8080-portal_war-_shop-any-", "shop")) << "that is the context's path";
+  EXPECT_TRUE(IsMadeOf("jetty-0_0_0_0-8080-shop-_-any-", "shop"));
+  EXPECT_TRUE(IsMadeOf("jetty-node-01-web-8080-ROOT_war-_-any-", "ROOT.war"));
+}
+
 }  // namespace
 }  // namespace jettyfleet

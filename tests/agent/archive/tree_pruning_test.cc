@@ -17,9 +17,15 @@ class TreePruningTest : public testing::Test, public TestNode {
   std::string RetireDeployedTree() {
     Deploy(TreeVersion("newer"));
     keep_ = 0;
-    const v1::ActionResult staged = Stage(TreeVersion("newest"));
+    return RemarksOfDeploying("newest");
+  }
+
+  std::string RemarksOfDeploying(const std::string& version) {
+    const v1::ActionResult staged = Stage(TreeVersion(version));
     EXPECT_THAT(staged, Succeeds());
-    return RemarksOf(staged);
+    const v1::ActionResult switched = Switch(Sha256Of(TreeVersion(version)));
+    EXPECT_THAT(switched, Succeeds());
+    return RemarksOf(staged) + RemarksOf(switched);
   }
 
   // Leaves what version 896db05b stored: the four lines of each .link file, and no record of the content.
@@ -47,9 +53,34 @@ TEST_F(TreePruningTest, RemovesOnlyItsOwnOldTrees) {
   fs::rename(TreeOf(TreeVersion("3")), At("moved"));
   fs::create_directory(TreeOf(TreeVersion("3")));
   keep_ = 0;
-  EXPECT_EQ(RemarksOf(Stage(TreeVersion("4"))), "");
+  EXPECT_EQ(RemarksOfDeploying("6"), "");
   EXPECT_THAT(InOpt(), UnorderedElementsAre(target_, At("opt/app-1"), TreeOf(TreeVersion("3")),
-                                            TreeOf(TreeVersion("4")), TreeOf(TreeVersion("5"))));
+                                            TreeOf(TreeVersion("5")), TreeOf(TreeVersion("6"))));
+}
+
+TEST_F(TreePruningTest, ATreeThatHasServedIsRemovedByTheSwitchToANewRelease) {
+  Deploy(TreeVersion("2"));
+  Deploy(TreeVersion("3"));
+  Deploy(TreeVersion("4"));
+  keep_ = 1;
+  ASSERT_THAT(Stage(TreeVersion("5")), Succeeds());
+  EXPECT_EQ(ReadBytes(TreeOf(TreeVersion("2")) + "/lib/app.jar"), "code 2");
+  ASSERT_THAT(RollBack(Sha256Of(TreeVersion("3"))), Succeeds());
+  EXPECT_EQ(ReadBytes(TreeOf(TreeVersion("2")) + "/lib/app.jar"), "code 2") << "a rollback has no time for that";
+  ASSERT_THAT(Switch(Sha256Of(TreeVersion("5"))), Succeeds());
+  EXPECT_FALSE(fs::exists(TreeOf(TreeVersion("2"))));
+}
+
+TEST_F(TreePruningTest, ATreeStaysWhileALinkLeadsThroughIt) {
+  Deploy(TreeVersion("2"));
+  const std::string tree = Deployed();
+  Write(At("srv/volume/orders.db"), "orders");
+  fs::create_symlink(At("srv/volume"), tree + "/data");
+  Deploy(TreeVersion("3"));
+  fs::create_directories(target_ + "/a/b/c");
+  fs::create_symlink(tree + "/data", target_ + "/a/b/c/data");
+  EXPECT_THAT(RetireDeployedTree(), HasSubstr("used by the link " + target_ + "/a/b/c/data"));
+  EXPECT_EQ(ReadBytes(target_ + "/a/b/c/data/orders.db"), "orders");
 }
 
 TEST_F(TreePruningTest, WhatTheSiteWroteStaysAndIsReportedUntilItIsRemoved) {
@@ -96,17 +127,17 @@ TEST_F(TreePruningTest, ATreeStaysWhileALinkAProcessOrAMountUsesIt) {
   const pid_t application = fork();
   if (application == 0) pause();
   jar = UniqueFd();
-  EXPECT_THAT(RemarksOf(Stage(TreeVersion("newest"))), HasSubstr(absl::StrCat("process ", application)));
+  EXPECT_THAT(RemarksOfDeploying("5"), HasSubstr(absl::StrCat("process ", application)));
   kill(application, SIGKILL);
   waitpid(application, nullptr, 0);
 
   if (HasOwnMounts()) {
     Bind(tree + "/lib", At("srv"));
-    EXPECT_THAT(RemarksOf(Stage(TreeVersion("newest"))), HasSubstr("the mount at " + At("srv")));
+    EXPECT_THAT(RemarksOfDeploying("6"), HasSubstr("the mount at " + At("srv")));
     ASSERT_EQ(umount(At("srv").c_str()), 0);
   }
   EXPECT_EQ(ReadBytes(tree + "/lib/app.jar"), "code 2");
-  EXPECT_EQ(RemarksOf(Stage(TreeVersion("newest"))), "");
+  EXPECT_EQ(RemarksOfDeploying("7"), "");
   EXPECT_FALSE(fs::exists(tree));
 }
 
@@ -116,7 +147,7 @@ TEST_F(TreePruningTest, ATreeOfAnEarlierVersionGetsARecordFromItsArchiveOrIsTheS
   store_.erase(Sha256Of(TreeVersion("2")));
   Unpacked("opt/app/conf/app.ini", "changed");
   keep_ = 0;
-  const std::string remarks = RemarksOf(Stage(TreeVersion("5")));
+  const std::string remarks = RemarksOfDeploying("5");
   EXPECT_THAT(remarks, AllOf(HasSubstr("rm -r " + TreeOf(TreeVersion("2"))), HasSubstr("conf/app.ini")));
   EXPECT_EQ(ReadBytes(TreeOf(TreeVersion("2")) + "/lib/app.jar"), "code 2");
   EXPECT_FALSE(fs::exists(TreeOf(TreeVersion("3"))));

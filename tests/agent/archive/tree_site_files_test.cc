@@ -96,7 +96,49 @@ TEST_F(TreeSiteFilesTest, AHealthySiteIsNotRefused) {
   }
   const v1::ActionResult staged = Stage(TreeVersion("4"));
   EXPECT_THAT(staged, Succeeds());
-  EXPECT_EQ(RemarksOf(staged), "");
+  ASSERT_EQ(staged.archive().remarks_size(), 1);
+  EXPECT_THAT(RemarksOf(staged),
+              AllOf(HasSubstr(Deployed() + "/logs,"), Not(HasSubstr("cache")), Not(HasSubstr("marker"))));
+}
+
+TEST_F(TreeSiteFilesTest, WhatIsTakenForALogIsNamedUnlessItIsDescribedAsVolatile) {
+  Deploy(TreeVersion("2"));
+  for (int number = 0; number < 200; ++number) Write(absl::StrCat(target_, "/access.log.", number), "x");
+  for (const char* const path : {"/data/transactions/tmlog4.log", "/data/log/1.jdb", "/work/queue/job.json"}) {
+    Write(target_ + path, "data");
+  }
+  const std::string tree = Deployed();
+  EXPECT_THAT(RemarksOf(Plan(TreeVersion("3"))), AllOf(HasSubstr(tree + "/data/transactions/tmlog4.log"),
+                                                       HasSubstr(tree + "/data/log"), HasSubstr(tree + "/work")));
+  stage_.mutable_tree_rules()->add_volatile_paths(target_ + "/work");
+  EXPECT_THAT(RemarksOf(Plan(TreeVersion("3"))), Not(HasSubstr(tree + "/work")));
+}
+
+TEST_F(TreeSiteFilesTest, DataThatStaysInTheFirstTreeIsReachedFromEveryTreeInBothDirections) {
+  Unpacked("opt/app-1/conf/app.ini", "default");
+  Write(At("opt/app-1/data/orders.db"), "orders");
+  DescribeLink("/data", At("opt/app-1/data"));
+  const std::string first = Deploy(TreeVersion("2"));
+  for (int round = 0; round < 2; ++round) {
+    EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "orders");
+    ASSERT_THAT(RollBack(first), Succeeds());
+    EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "orders");
+    Deploy(TreeVersion("2"));
+  }
+}
+
+TEST_F(TreeSiteFilesTest, SoIsDataBehindALinkThatWasMadeManually) {
+  RefuseToLeaveFiles(false);
+  Write(At("opt/app-1/data/orders.db"), "data");
+  Write(At("opt/app-1/deep/live/orders.db"), "deep");
+  const std::string first = Deploy(TreeVersion("2"));
+  fs::create_symlink("../app-1/data", target_ + "/data");
+  fs::create_symlink("../app-1/deep/live", target_ + "/deep");
+  ASSERT_THAT(RollBack(first), Succeeds());
+  EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "data");
+  EXPECT_EQ(ReadBytes(target_ + "/deep/live/orders.db"), "deep");
+  ASSERT_THAT(RollBack(Sha256Of(TreeVersion("2"))), Succeeds());
+  EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "data");
 }
 
 TEST_F(TreeSiteFilesTest, WhatTheApplicationWritesIntoItsUnpackedWarCounts) {

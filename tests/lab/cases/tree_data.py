@@ -42,6 +42,7 @@ INSTALL = f"""mkdir -p /opt/shop-1 /srv/real/webapps /srv/real/work; ln -s shop-
     chown jetty: /srv/real/work {TREE}/WEB-INF/data; chmod 2775 {TREE}/WEB-INF/spool
     python3 -c "import os; os.setxattr({CAPABILITY}, bytes.fromhex('010000020004' + '00' * 14))"
     echo --module=http,deploy,jsp > /srv/real/start.ini; systemctl daemon-reload"""
+REMOVE = f"rm -r /srv/real {TREE} {TREE}-* {UNIT_FILE}"
 WHY = ("--why", "lab test")
 
 
@@ -69,17 +70,40 @@ def _check_refusal(lab, release):
     return next(line[line.index("mkdir "):] for line in lines if "mkdir " in line)
 
 
-@on_a_bare_cluster
-def test_full_a_database_in_a_tree_is_refused_and_outlives_the_remedy(lab):
+def _install(lab):
+    """Installs release 1 on the nodes, packs release 2, and returns the resource's description."""
     lab.put("ops-01", "/root/package.deb", real_downloads.debian_package("libh2-java"))
     lab.must("ops-01", "dpkg", "--extract", "/root/package.deb", "/root/h2")
     lab.write("ops-01", "/root/orders.jsp", ORDERS)
     unit = UNIT.format(JAVA_OPTIONS, "-Djetty.home=/usr/share/jetty9 -jar /usr/share/jetty9/start.jar")
     on_nodes(lab, INSTALL, {"/root/shop.tgz": _pack(lab, "1"), "/root/shop.xml": CONTEXT, UNIT_FILE: unit})
     _pack(lab, "2")
-    resource = {"unit": "real", "health": {"port": 8080, "path": PAGE, "timeout": "10s"},
-                "identity": {"archives": [TREE]}}
-    with running(lab, resource, PAGE, f"rm -r /srv/real {TREE} {TREE}-* {UNIT_FILE}"), consent(lab, TREE):
+    return {"unit": "real", "health": {"port": 8080, "path": PAGE, "timeout": "10s"}, "identity": {"archives": [TREE]}}
+
+
+@on_a_bare_cluster
+def test_full_a_database_that_stays_in_the_first_tree_outlives_a_rollback(lab):
+    resource = {**_install(lab), "paths": {"links": {f"{TREE}/WEB-INF/data": f"{TREE}-1/WEB-INF/data"}}}
+    with running(lab, resource, PAGE, REMOVE), consent(lab, TREE):
+        release = push(lab, "/root/shop-2.tgz", "shop")
+        with real_clients(lab, PAGE):
+            lab.wait_until("every node to have orders", lambda: min(_orders(lab)) > 5, 60)
+        orders = _orders(lab)
+
+        def check_nodes(version):
+            check(nodes_that_show(lab, 8080, PAGE, f"release-{version} ") == lab.nodes, f"not every node has {version}")
+            check(_orders(lab) == orders, f"the nodes had {orders} orders, and have {_orders(lab)}")
+        rollout = roll_out(lab, *release)
+        check_nodes("2")
+        roll_back(lab, rollout)
+        check_nodes("1")
+        roll_out(lab, *release)
+        check_nodes("2")
+
+
+@on_a_bare_cluster
+def test_full_a_database_in_a_tree_is_refused_and_outlives_the_remedy(lab):
+    with running(lab, _install(lab), PAGE, REMOVE), consent(lab, TREE):
         release = push(lab, "/root/shop-2.tgz", "shop")
         with real_clients(lab, PAGE):
             lab.wait_until("every node to have orders", lambda: min(_orders(lab)) > 5, 60)

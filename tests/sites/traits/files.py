@@ -127,6 +127,16 @@ def database_in_the_tree(site: Site) -> None:
     site.true_causes.append(Cause(r"data/orders\.db", remedy))
 
 
+@trait(one_of="archive", only_for=RELEASES, not_with={"zip-around-the-archive": "a tree may hold any file"})
+def data_stays_in_the_first_tree(site: Site) -> None:
+    """The site leaves its data in the tree that it installed, and describes a link to it for the later trees."""
+    release_is_a_tree(site)
+    data = "/srv/application/releases/1.0/data"
+    site.before_operation += [Meanwhile(node, f"date > {data}/orders.db") for node in site.nodes]
+    site.jetty.before_chown.append(f"mkdir {data}")
+    site.of_resource.append(f"paths: {{links: {{/srv/application/current/data: {data}}}}}")
+
+
 def _outside_the_base(site: Site) -> None:
     site.jetty.gone.append("rm -rf /srv/application")
     allow = """echo 'archives-below = "/srv/application"' >> /etc/jettyfleet/agent.conf"""
@@ -157,6 +167,13 @@ def new_configuration(site: Site) -> None:
     site.settings = "jetty.httpConfig.sendServerVersion=false\n"
     site.of_resource.append(f"configuration: {{jetty-base: {site.jetty.base}}}")
     site.may_change.append(SETTINGS)
+
+
+@trait(only_for=["rollout"])
+def configuration_replaces_an_own_file(site: Site) -> None:
+    """The first configuration has a file of which each node has its own already."""
+    new_configuration(site)
+    site.jetty.before_chown.append(f"hostname | sed 's/^/# /' > {SETTINGS}")
 
 
 @trait(one_of="archive")
