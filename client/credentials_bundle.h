@@ -18,6 +18,9 @@ std::string MakeBundle(absl::string_view host_file);
 // `value` is a bundle, or the path of a file that has one. An error never quotes it, because it may be the secret.
 absl::StatusOr<HostFile> ReadBundle(const std::string& value);
 
+// Replaces bundles and private keys in a message, which may quote one that was passed to the wrong option.
+std::string WithoutKeys(absl::string_view message);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_CLIENT_CREDENTIALS_BUNDLE_H_

@@ -66,7 +66,7 @@ absl::StatusOr<TlsMaterial> LoadOwnCertificate(const Settings& settings) {
                        {bundle.ca_pem, bundle.own.certificate_pem, bundle.own.key_pem}, absl::Now());
 }
 
-std::string Explain(const grpc::Status& status, const Settings& settings) {
+std::string ExplainFailure(const grpc::Status& status, const Settings& settings) {
   const std::string& what = status.error_message();
   const std::string lower = absl::AsciiStrToLower(what);
   switch (status.error_code()) {
@@ -121,7 +121,7 @@ bool MayHaveBeenDone(const grpc::Status& status) {
 }  // namespace
 
 void PrintError(const Console& console, absl::string_view line) {
-  console.err << "jettyfleet: " << Harmless(line) << std::endl;
+  console.err << "jettyfleet: " << Harmless(WithoutKeys(line)) << std::endl;
 }
 
 ExitCode FailWith(const Console& console, absl::string_view line, ExitCode code) {
@@ -199,8 +199,10 @@ bool Session::PauseBeforeRetry(InterruptWatch& interrupts, absl::Duration pause)
   return interrupts.interrupted();
 }
 
+std::string Session::Explain(const grpc::Status& status) const { return ExplainFailure(status, settings_); }
+
 ExitCode Session::Fail(const grpc::Status& status) const {
-  return FailWith(console_, Explain(status, settings_), ExitCodeOf(status));
+  return FailWith(console_, Explain(status), ExitCodeOf(status));
 }
 
 grpc::Status Session::CheckSafeguards(const google::protobuf::Message& request) const {
@@ -220,8 +222,7 @@ grpc::Status Session::CheckSafeguards(const google::protobuf::Message& request) 
 
 ExitCode Session::FailMutation(const grpc::Status& status, absl::string_view look) const {
   const absl::string_view hint = MayHaveBeenDone(status) ? "; the outcome is unknown; check it with: " : "";
-  return FailWith(console_, absl::StrCat(Explain(status, settings_), hint, hint.empty() ? "" : look),
-                  ExitCodeOf(status));
+  return FailWith(console_, absl::StrCat(Explain(status), hint, hint.empty() ? "" : look), ExitCodeOf(status));
 }
 
 ExitCode Session::FailToStart(const grpc::Status& status, absl::string_view look) const {

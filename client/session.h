@@ -150,7 +150,9 @@ class Session {
   // goes on with connecting only while somebody waits for it. True: interrupted.
   bool PauseBeforeRetry(InterruptWatch& interrupts, absl::Duration pause) const;
 
-  // Prints one line that says what is wrong, where, and what to do; returns the exit code.
+  // Returns one line that says what is wrong, where, and what to do.
+  std::string Explain(const grpc::Status& status) const;
+  // Prints that line, and returns the exit code.
   ExitCode Fail(const grpc::Status& status) const;
   // For calls that change something: an answer that did not come does not mean that nothing was done; `look` is the
   // command that shows it.

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <limits>
@@ -16,6 +17,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/log.h"
 #include "common/render/fleet_views.h"
 #include "common/tls/caller.h"
@@ -24,6 +26,8 @@
 #include "common/version.h"
 #include "coordinator/archive/archive_table.h"
 #include "coordinator/archive/content_store.h"
+#include "coordinator/backup/full_backup.h"
+#include "coordinator/backup/restored_restrictions.h"
 #include "coordinator/check/judge.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/core/core_loop.h"
@@ -183,7 +187,9 @@ class Parts final : public Coordinator {
     applies_.set_follower(
         {.described = [this](const std::string& cluster) { schedules_.OnDescribed(cluster); },
          .changed = [this](const std::string& cluster, const std::string& id) { schedules_.OnApplied(cluster, id); }});
-    backups_.set_follower([this](absl::Time at) { metrics_.OnBackup(at); });
+    backups_.set_follower({.on_begin = [this] { access_.StoreFiles(); },
+                           .on_made = [this](absl::Time at) { metrics_.OnBackup(at); },
+                           .on_report = [this] { CollectTroubles(); }});
     agents_.set_callbacks(
         {.on_changed =
              [this](const std::string& cluster) {
@@ -271,12 +277,16 @@ class Parts final : public Coordinator {
 
  private:
   absl::Status Resume() {
+    const absl::Status admitted =
+        AdmitRestoredJournal(notes_, {settings_.access, settings_.deny_list, settings_.insecure});
+    if (!admitted.ok()) return admitted;
     if (const absl::Status opened = access_.Open(); !opened.ok()) return opened;
     if (const absl::Status opened = fleet_.Open(); !opened.ok()) return opened;
     if (const absl::Status recalled = RecallEarlierTargets(notes_, &registry_); !recalled.ok()) return recalled;
     if (const absl::Status opened = schedules_.Open([this] { return EndedDrills(); }); !opened.ok()) return opened;
     if (const absl::Status opened = notices_.Open(); !opened.ok()) return opened;
     if (const absl::Status opened = metrics_.Open(); !opened.ok()) return opened;
+    if (const absl::Status opened = backups_.Open(); !opened.ok()) return opened;
     if (const absl::Status opened = pages_.Open(); !opened.ok()) return opened;
     if (const absl::Status opened = standbys_.Open(); !opened.ok()) return opened;
     if (const absl::Status opened = readmission_.Open(); !opened.ok()) return opened;
@@ -418,6 +428,7 @@ class Parts final : public Coordinator {
     }
     if (page_port_ != nullptr) look("page: ", page_port_->problem(clock_.WallNow()));
     if (const std::string refusing = listener_->Problem(); !refusing.empty()) troubles.push_back(refusing);
+    if (!backups_.problem().empty()) troubles.push_back(backups_.problem());
     troubles.insert(troubles.end(), host_problems_.begin(), host_problems_.end());
     for (const auto& [cluster, message] : operations_.set_aside()) troubles.push_back(message);
     if (const std::string alone = standbys_.Trouble(); !alone.empty()) troubles.push_back(alone);
@@ -531,7 +542,8 @@ class Parts final : public Coordinator {
   CheckDesk checks_{desk_, agents_, {.traffic = LookAtTraffic, .judge = EvaluateChecks, .overall = OverallOf}};
   OwnDirectories directories_{registry_, checks_};
   DryRunDesk dry_runs_{desk_, agents_, claims_};
-  BackupDesk backups_{core_, journal_.database(), absl::StrCat(settings_.state, "/journal.backup"), clock_};
+  BackupDesk backups_{core_,  journal_.database(),      notes_, absl::StrCat(settings_.state, "/journal.backup"),
+                      clock_, PathSettingsOf(settings_)};
   HistorySweep sweep_{journal_.history_store(), settings_.retention, clock_};
   const std::function<std::string(const std::string&)> holder_ = std::bind_front(&ClusterClaims::HolderOf, &claims_);
   // Makes an event that is about no cluster.
@@ -660,6 +672,21 @@ class Parts final : public Coordinator {
 };
 
 }  // namespace
+
+std::map<std::string, std::string> PathSettingsOf(const CoordinatorSettings& settings) {
+  std::map<std::string, std::string> paths = {
+      {kAccessSetting, settings.access},
+      {kDenyListSetting, settings.deny_list},
+      {kPkiSetting, settings.insecure ? "" : settings.pki},
+      {kPageCertificateSetting, settings.page.certificate},
+      {kPageKeySetting, settings.page.key},
+  };
+  if (OpenRegularFile(settings.config).ok()) paths[kConfigSetting] = settings.config;
+  std::erase_if(paths, [](const auto& setting) { return setting.second.empty(); });
+  // systemd starts the coordinator in the root directory.
+  for (auto& [name, path] : paths) path = (std::filesystem::path("/") / path / "").lexically_normal().parent_path();
+  return paths;
+}
 
 absl::StatusOr<std::unique_ptr<Coordinator>> Coordinator::Start(const CoordinatorSettings& settings) {
   Stores stores;

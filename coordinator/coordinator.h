@@ -3,6 +3,7 @@
 #define JETTYFLEET_COORDINATOR_COORDINATOR_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -14,6 +15,8 @@
 namespace jettyfleet {
 
 struct CoordinatorSettings {
+  // This is the file from which the others were read. It need not exist.
+  std::string config;
   std::string listen = "0.0.0.0:7411";
   std::string pki = "/etc/jettyfleet/pki";
   std::string deny_list;
@@ -39,6 +42,9 @@ struct CoordinatorSettings {
   absl::Duration watchdog_timeout;
   std::function<void()> feed_watchdog;
 };
+
+// Returns the files and directories that the settings name and a backup has to hold, by the names of the settings.
+std::map<std::string, std::string> PathSettingsOf(const CoordinatorSettings& settings);
 
 // Owns everything that the coordinator consists of: its stores, its core and the threads, the desks, and the gRPC
 // server.

@@ -3,8 +3,10 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstddef>
 #include <cstdint>
 #include <ctime>
 #include <filesystem>
@@ -12,12 +14,14 @@
 #include <string>
 #include <vector>
 
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "common/archive/archive_name.h"
 #include "common/clock.h"
+#include "common/file.h"
 #include "common/grpc_start.h"
+#include "common/json.h"
 #include "common/log.h"
 #include "common/settings/program_keys.h"
 #include "common/settings_file.h"
@@ -25,8 +29,10 @@
 #include "common/upgrade.h"
 #include "common/version.h"
 #include "coordinator/backup/active_state.h"
+#include "coordinator/backup/backup_directory.h"
 #include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/restore_backup.h"
+#include "coordinator/backup/settings_copy.h"
 #include "coordinator/coordinator.h"
 #include "coordinator/host_history.h"
 #include "coordinator/own_files.h"
@@ -39,6 +45,7 @@ constexpr char kOwnUnit[] = "jettyfleet-coordinator.service";
 // Its own, so that it can be of another user than the agent's.
 constexpr char kOwnPki[] = "/etc/jettyfleet/coordinator";
 constexpr char kSettingsDirectory[] = "/etc/jettyfleet";
+constexpr std::size_t kMaxInventoryBytes = 16 << 20;
 
 static_assert(kMaxKeepDays == kLongestKeepDays && kMaxKeepOperations == kMostKeptOperations);
 
@@ -52,8 +59,8 @@ std::string HostName() {
   return gethostname(name, sizeof name - 1) == 0 ? name : "";
 }
 
-// The coordinator only sends its journal, so only the unit knows whether the backup was saved. If systemd does not
-// answer, the `known` problem stays, or people would be notified of the same failure again.
+// A backup that cannot reach the coordinator reports nothing, so only its unit knows of that failure. If systemd does
+// not answer, the `known` problem stays, or people would be notified of the same failure again.
 std::string NightlyBackupProblem(const std::string& known) {
   const absl::StatusOr<std::string> state = ReadActiveState("jettyfleet-backup.service");
   if (!state.ok()) return known;
@@ -97,29 +104,43 @@ int IsSetUp(const CoordinatorSettings& settings) {
                            "', then run 'systemctl start jettyfleet-coordinator'"));
 }
 
-// A host that is also a node has the agent's files in the same directory, and they must not reach another host.
-int AddFilesToBackup(const std::string& unfinished, const CoordinatorSettings& settings, const std::string& config) {
-  BackupSources sources = {settings.state, {kSettingsDirectory}, {}};
-  for (const std::string& path :
-       {config, settings.pki, settings.deny_list, settings.access, settings.page.certificate, settings.page.key}) {
-    if (!absl::StartsWith(path, absl::StrCat(kSettingsDirectory, "/"))) sources.settings.push_back(path);
-  }
+// Runs a step of `jettyfleet backup --all`. The client passes the coordinator's inventory on standard input, and gets
+// the result as JSON. Earlier clients pass nothing, and print what they get.
+int RunBackupStep(decltype(&CompleteBackup) step, const std::string& directory, const CoordinatorSettings& settings) {
+  BackupSources sources = {settings.state, kSettingsDirectory, {}, PathSettingsOf(settings)};
+  // A host that is also a node has the agent's files in the same directory, and they must not reach another host.
   for (const char* const name : {"/agent.conf", "/pki", "/tasks.d"}) {
     const std::string path = absl::StrCat(kSettingsDirectory, name);
-    if (path != settings.pki) sources.excluded_settings.push_back(path);
+    const auto names_it = [&path](const auto& setting) { return setting.second == path; };
+    if (std::ranges::none_of(sources.settings, names_it)) sources.excluded_settings.push_back(path);
   }
-  const absl::Status saved = CompleteBackup(unfinished, sources, absl::Now(), std::cout);
-  if (!saved.ok()) std::cerr << saved.message() << std::endl;
-  return saved.ok() ? 0 : 1;
+  const absl::StatusOr<std::string> input = ReadDescriptor(STDIN_FILENO, "standard input", kMaxInventoryBytes);
+  absl::Status status = input.status();
+  if (status.ok() && !input->empty() && !sources.inventory.emplace().ParseFromString(*input)) {
+    status = absl::InvalidArgumentError("standard input is not an inventory; run 'jettyfleet backup --all' instead");
+  }
+  const absl::StatusOr<v1::BackupSummary> summary = status.ok() ? step(directory, sources, absl::Now()) : status;
+  if (!summary.ok()) {
+    std::cerr << summary.status().message() << std::endl;
+    return 1;
+  }
+  if (sources.inventory.has_value()) {
+    std::cout << ToJsonLine(*summary);
+    return 0;
+  }
+  std::cout << "saved " << summary->directory() << "\n";
+  if (summary->missing().empty()) return 0;
+  std::cerr << summary->directory() << " is incomplete, and lacks " << absl::StrJoin(summary->missing(), "; ") << "\n";
+  return 1;
 }
 
 // Replaces `backup` with the full backup that it stands for, and restores its settings.
-absl::Status RestoreSettingsOf(std::string* backup) {
+absl::Status RestoreSettingsOf(std::string* backup, const std::string& config) {
   if (absl::Status stopped = CheckUnitStopped(kOwnUnit); !stopped.ok()) return stopped;
   const absl::StatusOr<std::string> found = FindFullBackup(*backup);
   if (!found.ok()) return found.status();
   *backup = *found;
-  return RestoreSettings(*backup, std::cout);
+  return RestoreSettings(SettingsPathIn(*backup), config, std::cout);
 }
 
 }  // namespace
@@ -171,6 +192,9 @@ int main(int argc, char** argv) {
   CLI::App* const restore = app.add_subcommand("restore-backup", "Restore a backup, and exit");
   restore->fallthrough();
   restore->add_option("file", backup, "File or directory made by 'jettyfleet backup'")->required();
+  CLI::App* const begin = app.add_subcommand("begin-backup", "Make room for a backup");
+  begin->fallthrough()->group("");
+  begin->add_option("directory", backup)->required();
   CLI::App* const complete = app.add_subcommand("complete-backup", "Add the archives and settings to a backup");
   complete->fallthrough()->group("");
   complete->add_option("directory", backup)->required();
@@ -187,6 +211,7 @@ int main(int argc, char** argv) {
   CLI11_PARSE(app, argc, argv);
   SetUpLog(debug);
   const auto config = app.get_config_ptr()->as<std::string>();
+  settings.config = config;
   // Without its settings the coordinator would run without its access file.
   if (std::error_code error; app.get_subcommands().empty() && std::filesystem::is_symlink(config, error) &&
                              !std::filesystem::exists(config, error)) {
@@ -203,14 +228,15 @@ int main(int argc, char** argv) {
     }
     return 0;
   }
-  if (complete->parsed()) return AddFilesToBackup(backup, settings, config);
+  if (begin->parsed()) return RunBackupStep(BeginBackup, backup, settings);
+  if (complete->parsed()) return RunBackupStep(CompleteBackup, backup, settings);
   if (restore->parsed()) {
     RestoreCommand command = {backup, "", [] { return CheckUnitStopped(kOwnUnit); },
                               absl::StrCat(kSettingsDirectory, "/authority")};
     std::error_code unreadable;
     command.is_full = std::filesystem::is_directory(backup, unreadable);
     if (command.is_full) {
-      if (const absl::Status restored = RestoreSettingsOf(&command.backup); !restored.ok()) {
+      if (const absl::Status restored = RestoreSettingsOf(&command.backup, config); !restored.ok()) {
         std::cerr << "jettyfleet: " << restored.message() << std::endl;
         return 1;
       }
@@ -218,6 +244,7 @@ int main(int argc, char** argv) {
       CLI11_PARSE(app, argc, argv);
     }
     command.state_directory = settings.state;
+    command.restrictions = {settings.access, settings.deny_list, settings.insecure};
     return RunRestoreCommand(command, SystemClock(), std::cout, std::cerr);
   }
 

@@ -167,6 +167,8 @@ ExitCode PrintClustersAsJson(Session& session, const std::string& selector, bool
     head.set_epoch(page->epoch());
     if (page->has_certificate_ends_at()) *head.mutable_certificate_ends_at() = page->certificate_ends_at();
     if (page->has_coordinator_hosts()) *head.mutable_coordinator_hosts() = page->coordinator_hosts();
+    *head.mutable_troubles() = page->troubles();
+    *head.mutable_warnings() = page->warnings();
     for (const v1::ClusterStatus& cluster : page->clusters()) {
       json.Begin(head);
       json.Add(cluster);

@@ -70,6 +70,7 @@ constexpr Rule kRules[] = {
     {"RemoveArchive", For::kOperators, Right::kDeploy, "archive remove"},
     {"FetchArchive", For::kNodes},
     {"Backup", For::kOperators, Right::kAdminister, "backup"},
+    {"ReportBackup", For::kOperators, Right::kAdminister},
     {"ListSchedules", For::kReaders},
     {"ListOpenings", For::kReaders},
     {"PauseSchedules", For::kOperators, Right::kAdminister, "schedule pause"},

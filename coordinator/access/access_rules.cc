@@ -206,6 +206,23 @@ std::string Sorted(const google::protobuf::RepeatedPtrField<std::string>& names)
 }
 
 // The lines do not depend on the order or the layout of the file.
+// Returns true if `outer` allows everything that `rule` allows.
+bool IsWithin(const v1::AccessRule& rule, const v1::AccessRule& outer) {
+  const auto is_subset = [](const auto& some, const auto& all) {
+    return !some.empty() && absl::c_all_of(some, [&all](const std::string& one) { return Has(all, one); });
+  };
+  const bool covers =
+      outer.labels().empty()
+          ? outer.clusters().empty() || (rule.labels().empty() && is_subset(rule.clusters(), outer.clusters()))
+          : rule.labels() == outer.labels();
+  if (!covers || Has(outer.may(), RightName(Right::kAdminister))) return covers;
+  return absl::c_all_of(rule.may(), [&](const std::string& right) {
+    const bool is_limited = right == RightName(Right::kDeploy) && !outer.archives().empty();
+    return right == RightName(Right::kLook) ||
+           (Has(outer.may(), right) && (!is_limited || is_subset(rule.archives(), outer.archives())));
+  });
+}
+
 std::set<std::string> StatementsOf(const v1::AccessRules& rules) {
   std::set<std::string> lines;
   for (const v1::AccessGroup& group : rules.groups()) {
@@ -331,6 +348,30 @@ std::string AccessPolicy::ExplainMissingRule(const std::string& name) const {
     return rules_.others().empty() ? "may do everything; give them a rule, or write 'others: nothing'" : "";
   }
   return rules_.others() == kNothing ? "" : "may do nothing, because the access file no longer names them";
+}
+
+std::string AccessPolicy::FindPersonWithMoreRightsThan(const AccessPolicy& other) const {
+  std::set<std::string> people = ever_named_;
+  people.insert(other.ever_named_.begin(), other.ever_named_.end());
+  // No certificate can have this name.
+  people.insert("anybody without a rule");
+  const auto rules_of = [](const Entitlement& entitlement) {
+    std::vector<v1::AccessRule> rules;
+    for (const v1::AccessRule* const rule : entitlement.rules) rules.push_back(*rule);
+    if (entitlement.without_rule) rules.emplace_back().add_may(std::string(RightName(Right::kAdminister)));
+    for (v1::AccessRule& rule : rules) {
+      if (entitlement.only_looks) rule.clear_may();
+    }
+    return rules;
+  };
+  for (const std::string& person : people) {
+    const std::vector<v1::AccessRule> allowed = rules_of(other.EntitlementOf(person));
+    for (const v1::AccessRule& rule : rules_of(EntitlementOf(person))) {
+      if (absl::c_none_of(allowed, [&rule](const v1::AccessRule& outer) { return IsWithin(rule, outer); }))
+        return person;
+    }
+  }
+  return "";
 }
 
 std::vector<std::string> DescribeChanges(const v1::AccessRules& before, const v1::AccessRules& after) {

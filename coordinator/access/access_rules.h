@@ -63,6 +63,9 @@ class AccessPolicy {
   bool HasAnyRight(const std::string& name) const;
   // Says what a person without a rule may do, and why. It is empty if a rule or the key `others` covers them.
   std::string ExplainMissingRule(const std::string& name) const;
+  // Returns somebody whom these rules may allow something that `other` does not, or an empty string. It errs on the
+  // side of finding somebody, for example if the two select clusters by different labels.
+  std::string FindPersonWithMoreRightsThan(const AccessPolicy& other) const;
 
  private:
   struct Entitlement {

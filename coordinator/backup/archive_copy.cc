@@ -10,8 +10,11 @@
 #include <filesystem>
 #include <limits>
 #include <memory>
+#include <set>
+#include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "common/archive/archive_content.h"
 #include "common/file.h"
 #include "common/sha256.h"
 #include "common/unique_fd.h"
@@ -74,6 +77,8 @@ absl::Status WriteVerified(int source, const std::string& sha256, const std::str
         digest.Add(piece);
         if (error == 0) error = WriteAll(target.get(), piece);
       });
+  // A file that cannot be read to its end is as good as damaged.
+  if (!status.ok()) status = absl::DataLossError(status.message());
   if (error == 0 && fsync(target.get()) != 0) error = errno;
   if (error != 0) status = absl::ErrnoToStatus(error, partial);
   if (status.ok() && digest.HexSoFar() != sha256) status = absl::DataLossError(sha256);
@@ -83,53 +88,134 @@ absl::Status WriteVerified(int source, const std::string& sha256, const std::str
   return status;
 }
 
-// Returns false if `from` has no intact content with that digest.
-absl::StatusOr<bool> CopyContent(const std::string& from, const std::string& to, const std::string& earlier,
-                                 const std::string& sha256) {
-  const std::string path = ContentIn(to, sha256);
-  const bool is_there = DoAsOwner(to, [&] {
-    return VersionOf(path).there || (!earlier.empty() && link(ContentIn(earlier, sha256).c_str(), path.c_str()) == 0);
-  });
-  if (is_there) return true;
-  const absl::StatusOr<UniqueFd> source = DoAsOwner(from, [&] { return OpenRegularFile(ContentIn(from, sha256)); });
-  if (absl::IsNotFound(source.status())) return false;
-  if (!source.ok()) return source.status();
-  const absl::Status written = DoAsOwner(to, [&] { return WriteVerified(source->get(), sha256, path); });
-  if (absl::IsDataLoss(written)) return false;
-  if (!written.ok()) return written;
-  return true;
+bool HasIntactContent(const std::string& directory, const v1::ArchiveEntry& entry) {
+  uint64_t size = 0;
+  const std::string path = ContentIn(directory, entry.sha256());
+  const absl::StatusOr<UniqueFd> file = DoAsOwner(directory, [&] { return OpenRegularFile(path, &size); });
+  if (!file.ok() || size != entry.size()) return false;
+  const absl::StatusOr<Sha256> hash = HashDescriptor(file->get(), path, size);
+  return hash.ok() && hash->HexSoFar() == entry.sha256();
+}
+
+bool LinkIntactContent(const ArchiveCopy& copy, const v1::ArchiveEntry& entry) {
+  const std::string path = ContentIn(copy.to, entry.sha256());
+  std::set<uint64_t> tried_inodes;
+  for (auto backup = copy.earlier.rbegin(); backup != copy.earlier.rend(); ++backup) {
+    const std::string source = ContentIn(*backup, entry.sha256());
+    if (!tried_inodes.insert(VersionOf(source).inode).second) continue;
+    if (DoAsOwner(copy.to, [&] { return link(source.c_str(), path.c_str()); }) != 0) continue;
+    if (HasIntactContent(copy.to, entry)) return true;
+    DoAsOwner(copy.to, [&] { return unlink(path.c_str()); });
+  }
+  return false;
+}
+
+// Returns false if there is no intact content with that digest.
+absl::StatusOr<bool> CopyContent(const ArchiveCopy& copy, const v1::ArchiveEntry& entry) {
+  if (HasIntactContent(copy.to, entry) || LinkIntactContent(copy, entry)) return true;
+  std::vector<std::string> sources = {copy.from};
+  sources.insert(sources.end(), copy.earlier.rbegin(), copy.earlier.rend());
+  for (const std::string& from : sources) {
+    uint64_t size = 0;
+    const auto source = DoAsOwner(from, [&] { return OpenRegularFile(ContentIn(from, entry.sha256()), &size); });
+    if (!source.ok() || size != entry.size()) continue;
+    if (absl::Status room = copy.make_room(size); !room.ok()) return room;
+    const std::string path = ContentIn(copy.to, entry.sha256());
+    const absl::Status written = DoAsOwner(copy.to, [&] { return WriteVerified(source->get(), entry.sha256(), path); });
+    if (written.ok()) return true;
+    if (!absl::IsDataLoss(written)) return written;
+  }
+  return false;
+}
+
+// A pipeline may remove a version while the backup runs.
+bool WasRemovedMeanwhile(const std::string& from, const v1::ArchiveEntry& entry) {
+  const AsOwnerOf owner(from);
+  const absl::StatusOr<std::unique_ptr<ArchiveTable>> table = ArchiveTable::Open(IndexIn(from));
+  if (!table.ok() || !VersionOf(absl::StrCat(from, "/archives/removed/", entry.name(), "@", entry.version())).there) {
+    return false;
+  }
+  const v1::ArchiveEntry* const present = (*table)->Find(entry.name(), entry.version());
+  return present == nullptr || present->sha256() != entry.sha256();
 }
 
 // These records keep a removed version from getting other content.
-absl::Status CopyRemovalRecords(const std::string& from, const std::string& to) {
-  for (const std::filesystem::path& path : DoAsOwner(from, [&] { return PathsIn(from + "/archives/removed"); })) {
-    const auto record = DoAsOwner(from, [&] { return ReadSmallFile(path, kMaxRemovalRecordBytes); });
-    if (!record.ok()) continue;
-    const std::string copy = absl::StrCat(to, "/archives/removed/", path.filename().string());
-    absl::Status written = DoAsOwner(to, [&] { return WriteNewFile(copy, *record, 0600); });
-    if (!written.ok() && !absl::IsAlreadyExists(written)) return written;
+absl::Status CopyRemovalRecords(const ArchiveCopy& copy, std::vector<std::string>* missing) {
+  const std::string directory = copy.from + "/archives/removed";
+  std::error_code error;
+  for (const std::filesystem::path& path : DoAsOwner(copy.from, [&] { return PathsIn(directory, &error); })) {
+    const auto record = DoAsOwner(copy.from, [&] { return ReadSmallFile(path, kMaxRemovalRecordBytes); });
+    // A file that is being replaced has another name a moment later.
+    if (absl::IsNotFound(record.status())) continue;
+    if (!record.ok()) {
+      missing->push_back(absl::StrCat("the record of a removed version: ", record.status().message()));
+      continue;
+    }
+    const std::string target = absl::StrCat(copy.to, "/archives/removed/", path.filename().string());
+    const AsOwnerOf owner(copy.to);
+    if (VersionOf(target).there) continue;
+    if (absl::Status written = ReplaceFile(target, *record); !written.ok()) return written;
+  }
+  if (error && error != std::errc::no_such_file_or_directory) {
+    missing->push_back(absl::StrCat("the records of removed versions: ", directory, ": ", error.message()));
   }
   return absl::OkStatus();
 }
 
+// A file system that is full may still have hard links.
+bool CanLink(const std::string& file, const std::string& directory) {
+  const std::string probe = directory + "/.link-test";
+  const bool can_link = link(file.c_str(), probe.c_str()) == 0 || errno == ENOSPC || errno == EEXIST;
+  unlink(probe.c_str());
+  return can_link;
+}
+
 }  // namespace
 
-absl::StatusOr<CopiedArchives> CopyArchives(const std::string& from, const std::string& to,
-                                            const std::string& earlier) {
-  const auto source = DoAsOwner(from, [&] { return ArchiveTable::Open(IndexIn(from)); });
-  if (!source.ok()) return source.status();
-  const absl::StatusOr<std::unique_ptr<ArchiveTable>> target = OpenTargetIndex(to);
+absl::StatusOr<v1::ArchiveIndex> ReadArchiveIndex(const std::string& directory) {
+  const auto table = DoAsOwner(directory, [&] { return ArchiveTable::Open(IndexIn(directory)); });
+  if (!table.ok()) return table.status();
+  return (*table)->index();
+}
+
+uint64_t ContentBytesToWrite(const v1::ArchiveIndex& index, const std::string& directory,
+                             const std::vector<std::string>& earlier) {
+  const bool can_link = !earlier.empty() && CanLink(IndexIn(earlier.back()), directory);
+  std::set<std::string> counted;
+  uint64_t bytes = 0;
+  for (const v1::ArchiveEntry& entry : index.entries()) {
+    const bool is_linked = can_link && VersionOf(ContentIn(earlier.back(), entry.sha256())).there;
+    if (!is_linked && counted.insert(entry.sha256()).second) bytes += entry.size();
+  }
+  return bytes;
+}
+
+absl::StatusOr<CopiedArchives> CopyArchives(const ArchiveCopy& copy) {
+  const absl::StatusOr<std::unique_ptr<ArchiveTable>> target = OpenTargetIndex(copy.to);
   if (!target.ok()) return target.status();
   CopiedArchives copied;
-  for (const v1::ArchiveEntry& entry : (*source)->index().entries()) {
-    if (!DoAsOwner(to, [&] { return (*target)->CheckBinding(entry); }).ok()) continue;
-    const absl::StatusOr<bool> has_content = CopyContent(from, to, earlier, entry.sha256());
-    if (!has_content.ok()) return has_content.status();
-    if (!*has_content) copied.without_content.push_back(absl::StrCat(entry.name(), ":", entry.version()));
-    if (absl::Status bound = DoAsOwner(to, [&] { return (*target)->Bind(entry); }); !bound.ok()) return bound;
+  for (const v1::ArchiveEntry& entry : copy.index.entries()) {
+    const std::string name = absl::StrCat("archive ", entry.name(), ":", entry.version());
+    // The version may have had other content once, if it was pushed with --reuse-version.
+    absl::Status bound = DoAsOwner(copy.to, [&] { return (*target)->CheckBinding(entry, /*reuse_version=*/true); });
+    if (bound.ok()) {
+      const absl::StatusOr<bool> has_content = CopyContent(copy, entry);
+      if (!has_content.ok()) return has_content.status();
+      if (!*has_content && WasRemovedMeanwhile(copy.from, entry)) continue;
+      if (!*has_content) {
+        copied.missing.push_back(absl::StrCat(name, ": its file is missing or damaged; push it again, or run ",
+                                              "'jettyfleet archive remove ", entry.name(), " ", entry.version(), "'"));
+      }
+      bound = DoAsOwner(copy.to, [&] { return (*target)->Bind(entry, /*reuse_version=*/true); });
+    }
+    if (absl::IsAlreadyExists(bound)) {
+      copied.missing.push_back(absl::StrCat(name, ": it conflicts with a version that was pushed later, which stays"));
+      continue;
+    }
+    if (!bound.ok()) return bound;
     ++copied.versions;
   }
-  if (absl::Status recorded = CopyRemovalRecords(from, to); !recorded.ok()) return recorded;
+  if (absl::Status recorded = CopyRemovalRecords(copy, &copied.missing); !recorded.ok()) return recorded;
   return copied;
 }
 

@@ -2,56 +2,38 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
-#include <cerrno>
-#include <cstdio>
+#include <cstddef>
+#include <cstdint>
 #include <filesystem>
-#include <set>
-#include <system_error>
+#include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_join.h"
-#include "absl/strings/str_split.h"
-#include "absl/strings/strip.h"
 #include "common/file.h"
-#include "common/run_command.h"
+#include "common/pki/certificate.h"
+#include "common/text.h"
+#include "common/tls/tls_files.h"
 #include "common/unique_fd.h"
 #include "coordinator/backup/archive_copy.h"
-#include "coordinator/journal/sqlite_database.h"
+#include "coordinator/backup/backup_directory.h"
+#include "coordinator/backup/settings_copy.h"
+#include "coordinator/backup/snapshot_copy.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr char kBackupNameFormat[] = "%Y-%m-%dT%H%M%SZ";
-constexpr char kSettingsFile[] = "/settings.tar";
-constexpr absl::Duration kTarTimeout = absl::Minutes(5);
-constexpr std::size_t kMaxTarOutputBytes = 4 << 20;
-constexpr int kMaxSettingsDepth = 16;
+using PathSettings = std::map<std::string, std::string>;
 
-std::string JournalIn(const std::string& directory) { return absl::StrCat(directory, "/", kDatabaseFileName); }
-
-bool IsFullBackup(const std::string& directory) {
-  return VersionOf(JournalIn(directory)).there && VersionOf(directory + kSettingsFile).there;
-}
-
-// Returns them in the order of their times.
-std::vector<std::string> FullBackupsIn(const std::string& directory) {
-  std::vector<std::string> backups;
-  for (const std::filesystem::path& path : PathsIn(directory)) {
-    absl::Time time;
-    const bool has_time = absl::ParseTime(kBackupNameFormat, path.filename().string(), &time, nullptr);
-    if (has_time && IsFullBackup(path)) backups.push_back(path);
-  }
-  absl::c_sort(backups);
-  return backups;
-}
+// The client gives up on a backup after twelve hours.
+constexpr absl::Duration kAbandonedAfter = absl::Hours(13);
+// This covers the index of the archives, the directories, and settings that have grown since the last backup.
+constexpr uint64_t kBytesOfSmallFiles = 1 << 20;
+constexpr std::size_t kMaxPemFileBytes = 1 << 20;
 
 // A journal that nobody has locked belongs to another coordinator than the one that has sent the backup.
 absl::Status CheckCoordinatorRunsIn(const std::string& state_directory) {
-  const absl::StatusOr<UniqueFd> journal = OpenRegularFile(JournalIn(state_directory));
+  const absl::StatusOr<UniqueFd> journal = OpenRegularFile(JournalPathIn(state_directory));
   struct flock lock = {};
   lock.l_type = F_WRLCK;
   if (journal.ok() && fcntl(journal->get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK) return absl::OkStatus();
@@ -61,128 +43,132 @@ absl::Status CheckCoordinatorRunsIn(const std::string& state_directory) {
                                                     "; run this as root on the host where the coordinator is running"));
 }
 
-absl::Status RunTar(const std::vector<std::string>& argv, const std::string& file, const std::string& input = "") {
-  const CommandOutput tar = RunCommand(argv, kTarTimeout, kMaxTarOutputBytes, {.text = input, .environment = {}});
-  if (!tar.status.ok() || tar.exit_code == 0) return tar.status;
-  return absl::UnavailableError(absl::StrCat(file, ": ", tar.err.substr(0, tar.err.find('\n'))));
+uint64_t BytesOfFile(const std::string& path) { return static_cast<uint64_t>(VersionOf(path).size_bytes); }
+
+uint64_t BytesOfJournal(const BackupSources& sources) {
+  const std::string journal = JournalPathIn(sources.state_directory);
+  return BytesOfFile(journal) + BytesOfFile(journal + "-wal");
 }
 
-// Beside the CA's key, any file but the CA's records may be a copy of that key.
-bool MayHoldKeyOfCa(const std::filesystem::path& path) {
-  const std::string name = path.filename();
-  if (absl::StrContains(name, "ca-key")) return true;
-  const bool is_record = name == "ca.pem" || name == "issued" || name == "denied";
-  return !is_record && VersionOf(path.parent_path() / "ca-key.pem").there;
+// On the journal's own disk, a backup leaves room for the journal and for the copy that the coordinator makes of it.
+uint64_t BytesToLeaveFree(const std::string& directory, const BackupSources& sources) {
+  struct stat backups = {};
+  struct stat state = {};
+  const bool shares_disk = stat(directory.c_str(), &backups) == 0 &&
+                           stat(sources.state_directory.c_str(), &state) == 0 && backups.st_dev == state.st_dev;
+  return kBytesOfSmallFiles + (shares_disk ? SnapshotCopy::kRoomLeftBytes + BytesOfJournal(sources) : 0);
 }
 
-// Appends `path` and what is below it to `list`, as tar reads it. Sites link their settings to a repository or to
-// another disk, so a link stands for what it leads to. Root does not follow another user's link.
-absl::Status ListSettings(const std::filesystem::path& path, const BackupSources& sources, int depth,
-                          std::string* list) {
-  struct stat about = {};
-  if (lstat(path.c_str(), &about) != 0) return absl::OkStatus();
-  if (MayHoldKeyOfCa(path) || absl::c_linear_search(sources.excluded_settings, path.string())) return absl::OkStatus();
-  const bool is_foreign_link = S_ISLNK(about.st_mode) && about.st_uid != geteuid();
-  if (is_foreign_link || stat(path.c_str(), &about) != 0 || depth > kMaxSettingsDepth) {
-    return absl::FailedPreconditionError(
-        absl::StrCat(path.string(),
-                     ": cannot be saved, because this link is not root's, leads nowhere or forms a loop; correct or "
-                     "remove it"));
+// The coordinator keeps its index in memory, so its list holds even if the file has been damaged or removed.
+absl::StatusOr<v1::ArchiveIndex> ArchivesToSave(const BackupSources& sources) {
+  if (sources.inventory.has_value()) return sources.inventory->archives();
+  return ReadArchiveIndex(sources.state_directory);
+}
+
+PathSettings SettingsInEffect(const BackupSources& sources) {
+  if (!sources.inventory.has_value() || sources.inventory->settings().empty()) return sources.settings;
+  return {sources.inventory->settings().begin(), sources.inventory->settings().end()};
+}
+
+std::vector<std::string> PathsToSave(const BackupSources& sources) {
+  std::vector<std::string> paths = {sources.settings_directory};
+  for (const auto& [name, path] : sources.settings) {
+    if (!absl::StartsWith(path, sources.settings_directory + "/")) paths.push_back(path);
   }
-  if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) return absl::OkStatus();
-  absl::StrAppend(list, path.relative_path().string(), absl::string_view("\0", 1));
-  if (!S_ISDIR(about.st_mode)) return absl::OkStatus();
-  for (const std::filesystem::path& entry : PathsIn(path)) {
-    if (absl::Status listed = ListSettings(entry, sources, depth + 1, list); !listed.ok()) return listed;
+  return paths;
+}
+
+// Returns why a restored coordinator would not be like the running one, as far as this setting goes.
+absl::Status CheckSettingIsSaved(const std::string& name, const std::string& path, const BackupSources& sources,
+                                 const SavedSettings& saved, absl::Time now) {
+  const bool is_in_file = sources.settings.contains(name) && sources.settings.at(name) == path;
+  const bool restricts = name == kAccessSetting || name == kDenyListSetting;
+  const bool is_saved = saved.paths.contains(path);
+  if (!is_in_file && (restricts || (!is_saved && VersionOf(path).there))) {
+    return absl::NotFoundError(absl::StrCat("the setting '", name, " = ", path, "': the coordinator runs with it, but ",
+                                            "coordinator.conf does not have it; add it there, or restart the "
+                                            "coordinator if you have changed it"));
+  }
+  if (!is_saved) {
+    return absl::NotFoundError(absl::StrCat(path, ": the coordinator runs with it ('", name, "'), but it is gone or ",
+                                            "cannot be saved; put it back"));
+  }
+  if (name == kPkiSetting) {
+    const TlsFiles files = TlsFilesIn(path);
+    if (const absl::Status loaded = LoadTlsFiles(files, now).status(); !loaded.ok()) {
+      return absl::NotFoundError(absl::StrCat("a usable certificate of the coordinator: ", loaded.message()));
+    }
+    for (const std::string& file : {files.ca, files.certificate, files.key}) {
+      if (!saved.paths.contains(file)) return absl::NotFoundError(absl::StrCat(file, ": the coordinator needs it"));
+    }
+  }
+  if (name == kPageKeySetting && sources.settings.contains(kPageCertificateSetting)) {
+    const absl::Status belongs =
+        CheckKeyBelongs(ReadSmallFile(sources.settings.at(kPageCertificateSetting), kMaxPemFileBytes).value_or(""),
+                        ReadSmallFile(path, kMaxPemFileBytes).value_or(""));
+    if (!belongs.ok()) {
+      return absl::NotFoundError(
+          absl::StrCat("a usable certificate of the web interface: ", path, ": ", belongs.message()));
+    }
   }
   return absl::OkStatus();
-}
-
-absl::Status SaveSettings(const BackupSources& sources, const std::string& file) {
-  std::string list;
-  for (const std::string& path : sources.settings) {
-    if (!absl::StartsWith(path, "/")) continue;
-    if (absl::Status listed = ListSettings(path, sources, 0, &list); !listed.ok()) return listed;
-  }
-  // The file gets its mode before it gets the coordinator's key.
-  if (absl::Status made = WriteNewFile(file, "", 0600); !made.ok()) return made;
-  const std::vector<std::string> argv = {"tar",           "--create",      "--force-local",      "--file=" + file,
-                                         "--directory=/", "--dereference", "--hard-dereference", "--no-recursion",
-                                         "--null",        "--files-from=-"};
-  if (absl::Status packed = RunTar(argv, file, list); !packed.ok()) return packed;
-  const absl::StatusOr<UniqueFd> written = OpenRegularFile(file);
-  if (!written.ok()) return written.status();
-  return fsync(written->get()) == 0 ? absl::OkStatus() : absl::ErrnoToStatus(errno, file);
-}
-
-// Whatever else somebody has put into the backup's directory stays.
-void RemoveBackup(const std::string& backup) {
-  std::error_code ignored;
-  std::filesystem::remove(JournalIn(backup), ignored);
-  std::filesystem::remove(backup + kSettingsFile, ignored);
-  std::filesystem::remove_all(backup + "/archives", ignored);
-  std::filesystem::remove(backup, ignored);
-}
-
-void ReportArchives(const CopiedArchives& archives, std::ostream& out) {
-  out << "  archives: " << archives.versions << "\n";
-  if (archives.without_content.empty()) return;
-  out << "  missing or damaged, so push them again: " << absl::StrJoin(archives.without_content, ", ") << "\n";
 }
 
 }  // namespace
 
-absl::Status CompleteBackup(const std::string& unfinished, const BackupSources& sources, absl::Time now,
-                            std::ostream& out) {
+absl::StatusOr<v1::BackupSummary> BeginBackup(const std::string& directory, const BackupSources& sources,
+                                              absl::Time now) {
   if (absl::Status runs = CheckCoordinatorRunsIn(sources.state_directory); !runs.ok()) return runs;
-  const std::string directory = std::filesystem::absolute(unfinished).parent_path();
+  const absl::StatusOr<v1::ArchiveIndex> index = ArchivesToSave(sources);
+  if (!index.ok()) return index.status();
+  RemoveUnfinishedBackups(directory, now - kAbandonedAfter);
   const std::vector<std::string> earlier = FullBackupsIn(directory);
+  const uint64_t bytes = BytesOfJournal(sources) + ContentBytesToWrite(*index, directory, earlier) +
+                         (earlier.empty() ? 0 : BytesOfFile(SettingsPathIn(earlier.back())));
+  std::vector<std::string> removed;
+  const absl::Status room = MakeRoomForBackup(directory, bytes + BytesToLeaveFree(directory, sources), &removed);
+  if (!room.ok()) return room;
+  v1::BackupSummary summary;
+  for (const std::string& backup : removed) summary.add_removed_backups(OneLine(backup));
+  return summary;
+}
+
+absl::StatusOr<v1::BackupSummary> CompleteBackup(const std::string& unfinished, const BackupSources& sources,
+                                                 absl::Time now) {
+  if (absl::Status runs = CheckCoordinatorRunsIn(sources.state_directory); !runs.ok()) return runs;
+  absl::StatusOr<v1::ArchiveIndex> index = ArchivesToSave(sources);
+  if (!index.ok()) return index.status();
+  const absl::StatusOr<SavedSettings> settings =
+      SaveSettings(PathsToSave(sources), sources.excluded_settings, SettingsPathIn(unfinished));
+  if (!settings.ok()) return settings.status();
+  const std::string directory = std::filesystem::absolute(unfinished).parent_path();
+  std::vector<std::string> removed;
+  // More than was foreseen has to be written if an earlier backup's copy turns out to be damaged.
+  const auto make_room = [&](uint64_t bytes) {
+    return MakeRoomForBackup(directory, bytes + BytesToLeaveFree(directory, sources) - kBytesOfSmallFiles, &removed);
+  };
   const absl::StatusOr<CopiedArchives> archives =
-      CopyArchives(sources.state_directory, unfinished, earlier.empty() ? "" : earlier.back());
+      CopyArchives({sources.state_directory, unfinished, *std::move(index), FullBackupsIn(directory), make_room});
   if (!archives.ok()) return archives.status();
-  if (absl::Status saved = SaveSettings(sources, unfinished + kSettingsFile); !saved.ok()) return saved;
-  const std::string backup =
-      absl::StrCat(directory, "/", absl::FormatTime(kBackupNameFormat, now, absl::UTCTimeZone()));
-  if (std::rename(unfinished.c_str(), backup.c_str()) != 0) return absl::ErrnoToStatus(errno, backup);
-  if (absl::Status synced = SyncDirectoryOf(backup); !synced.ok()) return synced;
-  for (std::size_t i = 0; i + kKeptBackups <= earlier.size(); ++i) RemoveBackup(earlier[i]);
-  out << "saved " << backup << "\n";
-  ReportArchives(*archives, out);
-  out << "  settings and certificates, without the CA's key\n";
-  return absl::OkStatus();
-}
 
-absl::StatusOr<std::string> FindFullBackup(const std::string& directory) {
-  if (IsFullBackup(directory)) return directory;
-  const std::vector<std::string> backups = FullBackupsIn(directory);
-  if (!backups.empty()) return backups.back();
-  return absl::NotFoundError(
-      absl::StrCat(directory, ": has no backup; specify a directory that 'jettyfleet backup --all' has written"));
-}
-
-absl::Status RestoreSettings(const std::string& backup, std::ostream& out) {
-  const std::string file = backup + kSettingsFile;
-  std::vector<std::string> argv = {"tar", "--force-local", "--file=" + file, "--directory=/", "--dereference"};
-  argv.emplace_back("--compare");
-  const CommandOutput compared = RunCommand(argv, kTarTimeout);
-  argv.back() = "--extract";
-  argv.insert(argv.end(), {"--skip-old-files", "--keep-directory-symlink"});
-  if (absl::Status unpacked = RunTar(argv, file); !unpacked.ok()) return unpacked;
-  std::set<std::string> kept;
-  for (absl::string_view line : absl::StrSplit(compared.out, '\n')) {
-    if (absl::ConsumeSuffix(&line, ": Size differs") || absl::ConsumeSuffix(&line, ": Contents differ")) {
-      kept.insert(absl::StrCat("/", line));
-    }
+  std::vector<std::string> missing;
+  for (const auto& [name, path] : SettingsInEffect(sources)) {
+    const absl::Status saved = CheckSettingIsSaved(name, path, sources, *settings, now);
+    if (!saved.ok()) missing.emplace_back(saved.message());
   }
-  out << "missing settings and certificates were restored from " << file << "\n";
-  for (const std::string& path : kept) out << "  kept, although the backup's differs: " << path << "\n";
-  return absl::OkStatus();
-}
+  missing.insert(missing.end(), settings->missing.begin(), settings->missing.end());
+  missing.insert(missing.end(), archives->missing.begin(), archives->missing.end());
+  for (std::string& line : missing) line = OneLine(line);
+  const absl::StatusOr<std::string> backup = PublishBackup(unfinished, missing, now);
+  if (!backup.ok()) return backup.status();
 
-absl::Status RestoreArchives(const std::string& backup, const std::string& state_directory, std::ostream& out) {
-  const absl::StatusOr<CopiedArchives> archives = CopyArchives(backup, state_directory);
-  if (archives.ok()) ReportArchives(*archives, out);
-  return archives.status();
+  v1::BackupSummary summary;
+  summary.set_directory(*backup);
+  summary.set_archives(static_cast<uint32_t>(archives->versions));
+  summary.mutable_missing()->Assign(missing.begin(), missing.end());
+  for (const std::string& file : settings->files_with_ca_key) summary.add_files_with_ca_key(OneLine(file));
+  for (const std::string& old : removed) summary.add_removed_backups(OneLine(old));
+  return summary;
 }
 
 }  // namespace jettyfleet

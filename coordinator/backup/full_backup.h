@@ -1,40 +1,50 @@
-// A full backup is a directory that is named after its time, and holds journal.db, archives/ and settings.tar. The
-// client downloads the journal, and the coordinator's program adds the rest on the same host.
+// Makes a full backup (backup_directory.h). The client downloads the journal, and the coordinator's program makes room
+// before that and adds the rest afterwards, on the same host.
 #ifndef JETTYFLEET_COORDINATOR_BACKUP_FULL_BACKUP_H_
 #define JETTYFLEET_COORDINATOR_BACKUP_FULL_BACKUP_H_
 
-#include <cstddef>
-#include <ostream>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "absl/time/time.h"
+#include "proto/backup.pb.h"
 
 namespace jettyfleet {
 
-inline constexpr std::size_t kKeptBackups = 30;
+// These are the names of the settings that name a file or directory of the coordinator's.
+inline constexpr char kConfigSetting[] = "config";
+inline constexpr char kPkiSetting[] = "pki";
+inline constexpr char kAccessSetting[] = "access";
+inline constexpr char kDenyListSetting[] = "deny-list";
+inline constexpr char kPageCertificateSetting[] = "page-certificate";
+inline constexpr char kPageKeySetting[] = "page-key";
+
+// The journal keeps the problem of the last full backup in this note.
+inline constexpr char kBackupProblemNote[] = "backup-problem";
 
 struct BackupSources {
   std::string state_directory;
-  // These are absolute paths of files and directories. Those that do not exist are skipped, and so is the CA's key.
-  std::vector<std::string> settings;
+  // Everything in this directory is saved, except the excluded paths and the CA's key.
+  std::string settings_directory;
   std::vector<std::string> excluded_settings;
+  // These are the absolute paths that the settings file names now, by the names above.
+  std::map<std::string, std::string> settings;
+  // An earlier client does not say what the running coordinator has.
+  std::optional<v1::BackupInventory> inventory;
 };
 
-// Adds the archives and the settings to `unfinished`, which holds journal.db, and gives it its final name. Then it
-// removes the oldest backups beside it, and says on `out` what was saved.
-absl::Status CompleteBackup(const std::string& unfinished, const BackupSources& sources, absl::Time now,
-                            std::ostream& out);
+// Sees to it that a backup fits into `directory`. The result has only the backups that were removed for that.
+absl::StatusOr<v1::BackupSummary> BeginBackup(const std::string& directory, const BackupSources& sources,
+                                              absl::Time now);
 
-// Returns `directory` if it is a full backup, and otherwise the newest backup in it.
-absl::StatusOr<std::string> FindFullBackup(const std::string& directory);
-
-// Restores the settings files that are missing, and names on `out` those that exist with other content.
-absl::Status RestoreSettings(const std::string& backup, std::ostream& out);
-
-absl::Status RestoreArchives(const std::string& backup, const std::string& state_directory, std::ostream& out);
+// Adds the archives and the settings to `unfinished`, which holds journal.db, and gives it its final name. A backup
+// that lacks something is kept too, and the result says what it lacks. After an error nothing is kept.
+absl::StatusOr<v1::BackupSummary> CompleteBackup(const std::string& unfinished, const BackupSources& sources,
+                                                 absl::Time now);
 
 }  // namespace jettyfleet
 

@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <map>
 #include <memory>
 #include <utility>
@@ -15,7 +16,10 @@
 #include "absl/strings/str_join.h"
 #include "common/file.h"
 #include "common/proto_time.h"
+#include "coordinator/access/access_notes.h"
 #include "coordinator/backup/active_state.h"
+#include "coordinator/backup/archive_copy.h"
+#include "coordinator/backup/backup_directory.h"
 #include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/snapshot_copy.h"
 #include "coordinator/journal/history_gap.h"
@@ -42,7 +46,6 @@ int64_t ReadInt(sqlite3* connection, const char* sql) {
   return value;
 }
 
-constexpr char kRevokedNote[] = "denied/told";
 constexpr char kWho[] = "jettyfleet restore-backup";
 constexpr char kWhy[] = "the journal was restored from a backup that was made while this operation was running";
 
@@ -123,17 +126,17 @@ absl::Status RaiseEpoch(SqliteJournal& journal, uint64_t replaced) {
 
 absl::Status AddRevocations(const Serials& revoked, NoteStore& notes) {
   if (revoked.empty()) return absl::OkStatus();
-  const auto stored = notes.Get(kRevokedNote);
+  const auto stored = notes.Get(kRevokedSerialsNote);
   if (!stored.ok()) return stored.status();
   absl::StatusOr<Serials> serials = ParseDenyList(stored->value_or(""));
   if (!serials.ok()) return serials.status();
   serials->insert(revoked.begin(), revoked.end());
-  return notes.Put(kRevokedNote, absl::StrJoin(*serials, "\n"));
+  return notes.Put(kRevokedSerialsNote, absl::StrJoin(*serials, "\n"));
 }
 
 // Brings the copy up to this version's format and to this moment.
 absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, const Clock& clock, const Serials& revoked,
-                     RestoredBackup* restored) {
+                     const RestrictionSettings& settings, RestoredBackup* restored) {
   absl::StatusOr<std::unique_ptr<SqliteJournal>> journal = SqliteJournal::Open(directory, clock);
   if (!journal.ok()) return journal.status();
   absl::Time last = clock.WallNow();
@@ -144,6 +147,12 @@ absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, cons
   if (absl::Status appended = (*journal)->Append(&*ends, RecordUse::kOrdinary); !appended.ok()) return appended;
   if (absl::Status raised = RaiseEpoch(**journal, replaced_epoch); !raised.ok()) return raised;
   if (absl::Status added = AddRevocations(revoked, (*journal)->note_store()); !added.ok()) return added;
+  NoteStore& notes = (*journal)->note_store();
+  restored->last_record_at = last;
+  restored->restrictions = CheckKeepsRestrictions(notes, settings);
+  // A problem that the backup knows of is that of the backup before it.
+  const absl::Status marked = notes.Change({{kRestoredNote, "1"}, {kBackupProblemNote, std::nullopt}});
+  if (!marked.ok()) return marked;
   return (*journal)->database().Execute("PRAGMA wal_checkpoint(TRUNCATE)");
 }
 
@@ -156,6 +165,24 @@ absl::Status GiveToOwner(const std::string& file, const std::string& state_direc
                      ": run this as root"));
   }
   return absl::OkStatus();
+}
+
+absl::Status RestoreArchives(const std::string& backup, const std::string& state_directory, std::ostream& out) {
+  absl::StatusOr<v1::ArchiveIndex> index = ReadArchiveIndex(backup);
+  if (!index.ok()) return index.status();
+  const absl::StatusOr<CopiedArchives> archives = CopyArchives({backup, state_directory, *std::move(index)});
+  if (!archives.ok()) return archives.status();
+  out << "  archives: " << archives->versions << "\n";
+  for (const std::string& line : archives->missing) out << "  not restored: " << line << "\n";
+  return absl::OkStatus();
+}
+
+void ReportIncompleteBackup(const std::string& backup, std::ostream& out) {
+  const std::vector<std::string> missing = MissingFrom(backup);
+  for (const std::string& line : missing) out << "  this backup was incomplete, and lacked " << line << "\n";
+  const std::string complete = NewestCompleteBackupIn(backup + "/..");
+  if (!missing.empty() && !complete.empty())
+    out << "  the newest complete backup is " << std::filesystem::path(complete).lexically_normal().string() << "\n";
 }
 
 }  // namespace
@@ -244,7 +271,8 @@ absl::Status CheckUnitStopped(const std::string& unit) {
 }
 
 absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const std::string& state_directory,
-                                             const Clock& clock, const Serials& revoked) {
+                                             const Clock& clock, const Serials& revoked,
+                                             const RestrictionSettings& settings) {
   if (absl::Status good = CheckPlaces(backup, state_directory); !good.ok()) return good;
   const absl::StatusOr<std::unique_ptr<OldJournal>> old = OldJournal::Hold(state_directory);
   if (!old.ok()) return old.status();
@@ -255,7 +283,7 @@ absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const st
   if (!facts.ok()) return facts.status();
   RestoredBackup restored;
   restored.last_sequence = static_cast<uint64_t>(facts->last_sequence);
-  if (absl::Status prepared = Prepare(staging.directory(), (*old)->epoch(), clock, revoked, &restored);
+  if (absl::Status prepared = Prepare(staging.directory(), (*old)->epoch(), clock, revoked, settings, &restored);
       !prepared.ok()) {
     return prepared;
   }
@@ -274,7 +302,7 @@ int RunRestoreCommand(const RestoreCommand& command, const Clock& clock, std::os
   const std::string journal = command.is_full ? absl::StrCat(command.backup, "/", kDatabaseFileName) : command.backup;
   const absl::StatusOr<Serials> revoked = ReadDenyList(command.authority + "/denied");
   const absl::StatusOr<RestoredBackup> restored =
-      RestoreBackup(journal, command.state_directory, clock, revoked.value_or(Serials()));
+      RestoreBackup(journal, command.state_directory, clock, revoked.value_or(Serials()), command.restrictions);
   if (!restored.ok()) {
     err << "jettyfleet: " << restored.status().message() << std::endl;
     return 1;
@@ -291,11 +319,22 @@ int RunRestoreCommand(const RestoreCommand& command, const Clock& clock, std::os
       err << "jettyfleet: the archives were not restored: " << copied.message() << "; repeat the command" << std::endl;
       return 1;
     }
+    ReportIncompleteBackup(command.backup, out);
   }
   const bool has_no_revocations = absl::IsNotFound(revoked.status()) && VersionOf(command.authority + "/ca.pem").there;
   if (!revoked.ok() && !has_no_revocations) {
     out << "  the CA's revocations cannot be read here; once the coordinator runs, send them with 'jettyfleet pki "
            "deny'\n";
+  }
+  out << "  revocations since " << absl::FormatTime("%Y-%m-%d %H:%M:%SZ", restored->last_record_at, absl::UTCTimeZone())
+      << " are lost, unless the CA's directory was not lost and lists them: run 'jettyfleet pki deny' again for each "
+         "user who was removed since then. A certificate that was issued since then still works, but the backup does "
+         "not know its name; revoke it by its serial number\n";
+  if (!restored->restrictions.ok()) {
+    out << std::flush;
+    err << "jettyfleet: the coordinator will not start yet: " << restored->restrictions.message() << std::endl;
+    // The settings are no part of a journal's backup, so they may well be put in place afterwards.
+    if (command.is_full) return 1;
   }
   out << "  next: systemctl start jettyfleet-coordinator\n"
          "  then: jettyfleet restore CLUSTER, to bring back any nodes that were out of service when the backup was "

@@ -16,6 +16,7 @@
 #include "absl/time/time.h"
 #include "common/clock.h"
 #include "common/tls/deny_list.h"
+#include "coordinator/backup/restored_restrictions.h"
 #include "coordinator/journal/sqlite_database.h"
 
 namespace jettyfleet {
@@ -57,6 +58,9 @@ struct RestoredBackup {
   uint64_t last_sequence = 0;  // of the backup
   std::string kept_as;             // the journal of before; empty: there was none
   std::vector<std::string> ended;  // operations that ran when the backup was made
+  absl::Time last_record_at;
+  // This says why the coordinator will refuse to start with its present settings.
+  absl::Status restrictions;
 };
 
 // For a coordinator that does not run. Everything is checked on a copy beside the journal (integrity, format, every
@@ -68,7 +72,8 @@ struct RestoredBackup {
 // InspectJournalFile, FailedPrecondition also when a coordinator uses the journal; NotFound, PermissionDenied,
 // ResourceExhausted and Unavailable are the system's.
 absl::StatusOr<RestoredBackup> RestoreBackup(const std::string& backup, const std::string& state_directory,
-                                             const Clock& clock, const Serials& revoked = {});
+                                             const Clock& clock, const Serials& revoked = {},
+                                             const RestrictionSettings& settings = {});
 
 struct RestoreCommand {
   std::string backup;
@@ -79,6 +84,7 @@ struct RestoreCommand {
   std::string authority = {};
   // `backup` is the directory of a full backup, and not only a journal.
   bool is_full = false;
+  RestrictionSettings restrictions = {};
 };
 
 // The program's exit status: 0 done, 1 not. What was done goes to `out`, an error as one line

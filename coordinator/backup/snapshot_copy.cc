@@ -8,11 +8,13 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <optional>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "common/file.h"
+#include "common/text.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -98,6 +100,21 @@ class Reader {
     const absl::StatusOr<std::string> text = Text(sql);
     if (!text.ok()) return text.status();
     return std::atoll(text->c_str());
+  }
+
+  // The query's columns are a name, a checksum and the bytes. Returns the first name whose checksum is wrong, if any.
+  absl::StatusOr<std::optional<std::string>> FindWrongChecksum(const char* sql) const {
+    sqlite3_stmt* made = nullptr;
+    const int prepared = opened_ ? sqlite3_prepare_v2(connection_.get(), sql, -1, &made, nullptr) : SQLITE_CANTOPEN;
+    const SqlitePtr<sqlite3_stmt> statement(made);
+    if (prepared != SQLITE_OK) return FileError(connection_.get(), name_);
+    int code = SQLITE_OK;
+    while ((code = sqlite3_step(made)) == SQLITE_ROW) {
+      const SqlRow row{made};
+      if (PayloadChecksum(row.Bytes(2)) != row.Int(1)) return std::string(row.Bytes(0));
+    }
+    if (code != SQLITE_DONE) return FileError(connection_.get(), name_);
+    return std::nullopt;
   }
 
  private:
@@ -218,6 +235,17 @@ absl::StatusOr<JournalFileFacts> InspectJournalFile(const std::string& path, con
   facts.format = *format;
   facts.last_sequence = *last;
   return facts;
+}
+
+absl::Status CheckJournalRows(const std::string& path) {
+  const Reader reader(path, path);
+  const absl::StatusOr<std::optional<std::string>> damaged = reader.FindWrongChecksum(
+      "SELECT 'record ' || sequence, crc32, payload FROM records UNION ALL "
+      "SELECT 'note ' || key, crc32, value FROM notes");
+  if (!damaged.ok() || !damaged->has_value()) return damaged.status();
+  return absl::DataLossError(absl::StrCat("the journal's ", OneLine(**damaged),
+                                          " is damaged, so no backup of it could ",
+                                          "be restored; see 'When it is damaged or lost' in reference/formats.md"));
 }
 
 }  // namespace jettyfleet

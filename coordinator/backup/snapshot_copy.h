@@ -69,6 +69,10 @@ struct JournalFileFacts {
 // database, another program's, or of a format that this version does not know. DataLoss: damaged or cut short.
 absl::StatusOr<JournalFileFacts> InspectJournalFile(const std::string& path, const std::string& name);
 
+// Verifies the checksums of the records and notes, which SQLite's own check does not cover. A journal in which one is
+// wrong could not be restored. Returns DataLoss then.
+absl::Status CheckJournalRows(const std::string& path);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_BACKUP_SNAPSHOT_COPY_H_

@@ -243,16 +243,26 @@ std::vector<std::unique_ptr<grpc::Service>> MakeDeskServices(CoreLoop& core, Cal
 
 grpc::ServerWriteReactor<v1::BackupPart>* BackupService::Backup(Context* context, const v1::BackupRequest* request) {
   const auto feed = std::make_shared<BackupFeed>();
-  const auto answer = [this, feed](const v1::BackupRequest&, const std::string&, const auto& stream) {
+  const auto answer = [this, feed](const v1::BackupRequest& asked, const std::string&, const auto& stream) {
     const auto made = [feed, stream](const absl::StatusOr<std::shared_ptr<BackupFile>>& file) {
       if (!file.ok()) return stream->Close(file.status());
       feed->stream = stream;
       feed->file = *file;
       feed->WriteNext();
     };
-    desk_.Make([stream] { return stream->over(); }, made);
+    desk_.Make(
+        asked, [stream] { return stream->over(); }, made);
   };
   return Streaming<v1::BackupPart>(context, "Backup", *request, answer, [feed] { feed->WriteNext(); });
+}
+
+grpc::ServerUnaryReactor* BackupService::ReportBackup(Context* context, const v1::ReportBackupRequest* request,
+                                                      v1::ReportBackupResponse* response) {
+  return UnaryNow(context, "ReportBackup", request, response, [this, request](const std::string&) {
+    const absl::Status bounded = CheckTexts({}, {&request->problem()});
+    if (bounded.ok()) desk_.Report(request->problem());
+    return bounded;
+  });
 }
 
 }  // namespace jettyfleet

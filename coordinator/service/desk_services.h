@@ -97,6 +97,8 @@ class BackupService final : public v1::BackupService::CallbackService, CallHandl
   BackupService(CoreLoop& core, CallerGate& gate, BackupDesk& desk) : CallHandling(core, gate), desk_(desk) {}
 
   Writer<v1::BackupPart>* Backup(Context* context, const v1::BackupRequest* request) override;
+  Reactor* ReportBackup(Context* context, const v1::ReportBackupRequest* request,
+                        v1::ReportBackupResponse* response) override;
 
  private:
   BackupDesk& desk_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cstddef>
-#include <map>
 #include <vector>
 
 #include "absl/status/statusor.h"
@@ -13,20 +12,24 @@
 #include "common/pki/certificate.h"
 #include "common/sha256.h"
 #include "common/text.h"
+#include "coordinator/access/access_notes.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr char kNotes[] = "denied/";
-constexpr char kTold[] = "told";
-constexpr char kListed[] = "listed";
-constexpr char kRules[] = "access/rules";
-constexpr char kEverNamed[] = "access/named";
 constexpr std::size_t kMaxRecordedChanges = 200;
 constexpr absl::Duration kInterval = absl::Seconds(5);
 // A list of as many fits into the message that brings it.
 constexpr std::size_t kMostSerials = 50'000;
 constexpr std::size_t kMostNamed = 5;
+
+absl::StatusOr<Serials> StoredSerials(NoteStore& notes, const char* key) {
+  const auto text = notes.Get(key);
+  if (!text.ok()) return text.status();
+  absl::StatusOr<Serials> serials = ParseDenyList(text->value_or(""));
+  if (serials.ok()) return serials;
+  return absl::DataLossError(absl::StrCat("the stored deny list: ", serials.status().message()));
+}
 
 absl::Status TakeSerials(const google::protobuf::RepeatedPtrField<std::string>& texts, Serials* serials) {
   for (const std::string& text : texts) {
@@ -53,21 +56,21 @@ std::string Named(absl::string_view before, const Serials& serials, const Serial
 }  // namespace
 
 absl::Status AccessDesk::Open() {
-  const absl::StatusOr<std::map<std::string, std::string>> notes = notes_.All(kNotes);
-  if (!notes.ok()) return notes.status();
-  for (const auto& [name, text] : *notes) {
-    absl::StatusOr<Serials> serials = ParseDenyList(text);
-    if (!serials.ok()) return absl::DataLossError(absl::StrCat("the stored deny list: ", serials.status().message()));
-    if (name == kTold) {
-      list_.SetTold(*std::move(serials));
-    } else if (name == kListed) {
-      stored_ = *serials;
-      list_.Remember(*std::move(serials));
-    }
-  }
-  const auto rules = notes_.Get(kRules);
+  const absl::StatusOr<Serials> told = StoredSerials(notes_, kRevokedSerialsNote);
+  if (!told.ok()) return told.status();
+  list_.SetTold(*told);
+  const absl::StatusOr<Serials> listed = StoredSerials(notes_, kListedSerialsNote);
+  if (!listed.ok()) return listed.status();
+  stored_ = *listed;
+  list_.Remember(*listed);
+  const auto rules = notes_.Get(kAccessRulesNote);
   if (!rules.ok()) return rules.status();
-  const auto named = notes_.Get(kEverNamed);
+  // The rules have been switched off, so a backup must not take them for a restriction that is in effect.
+  if (rules->has_value() && rules_.path().empty()) {
+    const absl::Status removed = notes_.Remove(kAccessRulesNote);
+    if (!removed.ok()) LogWarning(absl::StrCat("the earlier access rules could not be dropped: ", removed.message()));
+  }
+  const auto named = notes_.Get(kEverNamedNote);
   if (!named.ok()) return named.status();
   stored_rules_ = rules->value_or("");
   rules_.Remember(stored_rules_, absl::StrSplit(named->value_or(""), '\n', absl::SkipEmpty()));
@@ -83,7 +86,8 @@ void AccessDesk::FollowRules() {
   rules_version_ = now.version;
   gate_.EndLooking(absl::UnavailableError("the access rules have changed"));
   RecordChanges(now.text);
-  const absl::Status kept = notes_.Change({{kRules, now.text}, {kEverNamed, absl::StrJoin(rules_.EverNamed(), "\n")}});
+  const absl::Status kept =
+      notes_.Change({{kAccessRulesNote, now.text}, {kEverNamedNote, absl::StrJoin(rules_.EverNamed(), "\n")}});
   if (!kept.ok()) LogWarning(absl::StrCat("the access rules could not be stored: ", kept.message()));
 }
 
@@ -113,7 +117,7 @@ absl::Status AccessDesk::Deny(const v1::DenyCertificatesRequest& request, v1::De
     return absl::InvalidArgumentError(absl::StrCat("more than ", kMostSerials, " certificates would be revoked"));
   }
   if (told != before.told) {
-    if (absl::Status kept = notes_.Put(absl::StrCat(kNotes, kTold), absl::StrJoin(told, "\n")); !kept.ok()) return kept;
+    if (absl::Status kept = notes_.Put(kRevokedSerialsNote, absl::StrJoin(told, "\n")); !kept.ok()) return kept;
     list_.SetTold(told);
     for (const std::string& text : {Named("", told, before.told, " revoked by the CA"),
                                     Named("", before.told, told, " no longer revoked by the CA")}) {
@@ -134,10 +138,14 @@ absl::Status AccessDesk::Deny(const v1::DenyCertificatesRequest& request, v1::De
 void AccessDesk::Look() {
   core_.PostAfter(kInterval, [this] { Look(); });
   gate_.EndUnwelcome();
+  StoreFiles();
+}
+
+void AccessDesk::StoreFiles() {
   FollowRules();
   Serials listed = list_.Look().listed;
   if (listed == stored_) return;
-  const absl::Status kept = notes_.Put(absl::StrCat(kNotes, kListed), absl::StrJoin(listed, "\n"));
+  const absl::Status kept = notes_.Put(kListedSerialsNote, absl::StrJoin(listed, "\n"));
   if (!kept.ok()) return LogWarning(absl::StrCat("the deny list could not be stored: ", kept.message()));
   stored_ = std::move(listed);
 }

@@ -28,6 +28,8 @@ class AccessDesk {
   // Has the list refuse whom an earlier coordinator refused; to be called before anybody is let in.
   absl::Status Open();
   void Start() { Look(); }
+  // Stores the access rules and the deny list as their files have them now.
+  void StoreFiles();
 
   // InvalidArgument: one is no serial, or they are too many. OK: stored, and in force.
   absl::Status Deny(const v1::DenyCertificatesRequest& request, v1::DenyCertificatesResponse* response);

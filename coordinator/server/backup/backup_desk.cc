@@ -5,12 +5,15 @@
 
 #include <cerrno>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "common/archive/archive_content.h"
 #include "common/log.h"
 #include "common/proto_time.h"
+#include "common/text.h"
+#include "coordinator/backup/full_backup.h"
 #include "coordinator/backup/snapshot_copy.h"
 
 namespace jettyfleet {
@@ -20,6 +23,7 @@ namespace {
 absl::StatusOr<std::shared_ptr<BackupFile>> OpenChecked(const std::string& path, absl::Time at) {
   const absl::StatusOr<JournalFileFacts> facts = InspectJournalFile(path, path);
   if (!facts.ok()) return facts.status();
+  if (absl::Status rows = CheckJournalRows(path); !rows.ok()) return rows;
   auto file = std::make_shared<BackupFile>();
   *file->summary.mutable_at() = ToProto(at);
   file->summary.set_last_sequence(static_cast<uint64_t>(facts->last_sequence));
@@ -38,8 +42,14 @@ absl::StatusOr<std::shared_ptr<BackupFile>> OpenChecked(const std::string& path,
 
 }  // namespace
 
-BackupDesk::BackupDesk(CoreLoop& core, SqliteDatabase& database, std::string path, const Clock& clock)
-    : core_(core), database_(database), path_(std::move(path)), clock_(clock) {
+BackupDesk::BackupDesk(CoreLoop& core, SqliteDatabase& database, NoteStore& notes, std::string path, const Clock& clock,
+                       std::map<std::string, std::string> settings)
+    : core_(core),
+      database_(database),
+      notes_(notes),
+      path_(std::move(path)),
+      clock_(clock),
+      settings_(std::move(settings)) {
   RemoveSnapshot(path_);
 }
 
@@ -49,13 +59,31 @@ BackupDesk::~BackupDesk() {
   RemoveSnapshot(path_);
 }
 
-void BackupDesk::Make(GivenUp given_up, Done done) {
+absl::Status BackupDesk::Open() {
+  const absl::StatusOr<std::optional<std::string>> noted = notes_.Get(kBackupProblemNote);
+  if (noted.ok()) problem_ = noted->value_or("");
+  return noted.status();
+}
+
+void BackupDesk::Report(const std::string& problem) {
+  problem_ = problem.empty() ? "" : absl::StrCat("last full backup ", OneLine(problem));
+  const absl::Status kept =
+      problem_.empty() ? notes_.Remove(kBackupProblemNote) : notes_.Put(kBackupProblemNote, problem_);
+  // The disk may be full, which is when the problem matters most. It is shown until the coordinator stops.
+  if (!kept.ok()) LogWarning(absl::StrCat("the result of the backup could not be stored: ", kept.message()));
+  if (problem_.empty()) follower_.on_made(clock_.WallNow());
+  follower_.on_report();
+}
+
+void BackupDesk::Make(const v1::BackupRequest& request, GivenUp given_up, Done done) {
   if (!idle()) {
     return done(absl::FailedPreconditionError("another backup is running; try again when it has ended"));
   }
+  follower_.on_begin();
   absl::StatusOr<std::unique_ptr<SnapshotCopy>> copy = SnapshotCopy::Begin(database_, path_);
   if (!copy.ok()) return done(copy.status());
-  making_ = std::make_unique<Making>(Making{std::move(given_up), std::move(done), *std::move(copy)});
+  making_ = std::make_unique<Making>(
+      Making{std::move(given_up), std::move(done), *std::move(copy), request.is_part_of_full_backup()});
   Step();
 }
 
@@ -79,7 +107,11 @@ void BackupDesk::Finish(absl::StatusOr<std::shared_ptr<BackupFile>> result) {
   RemoveSnapshot(path_);
   if (result.ok()) {
     sent_ = *result;
-    follower_(FromProto((*result)->summary.at()));
+    if (made->is_part_of_full_backup) {
+      (*result)->summary.mutable_settings()->insert(settings_.begin(), settings_.end());
+    } else {
+      follower_.on_made(FromProto((*result)->summary.at()));
+    }
     LogInfo(absl::StrCat("backup made: ", (*result)->summary.size_bytes(), " bytes, up to record ",
                          (*result)->summary.last_sequence()));
   } else if (!absl::IsCancelled(result.status())) {

@@ -3,6 +3,7 @@
 #define JETTYFLEET_COORDINATOR_SERVER_BACKUP_BACKUP_DESK_H_
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -13,6 +14,7 @@
 #include "coordinator/backup/snapshot_copy.h"
 #include "coordinator/core/core_loop.h"
 #include "coordinator/journal/sqlite_database.h"
+#include "coordinator/journal/stores.h"
 #include "proto/backup.pb.h"
 
 namespace jettyfleet {
@@ -31,15 +33,32 @@ class BackupDesk {
   // Any thread: nobody waits for it any more.
   using GivenUp = std::function<bool()>;
 
-  // `path` is where copies are made, beside the journal; what an earlier life left there is removed.
-  BackupDesk(CoreLoop& core, SqliteDatabase& database, std::string path, const Clock& clock);
+  struct Follower {
+    // The journal is about to be copied.
+    std::function<void()> on_begin = [] {};
+    // A backup of the journal was made, or a full one was reported as complete.
+    std::function<void(absl::Time at)> on_made = [](absl::Time) {};
+    // The result of problem() may have changed.
+    std::function<void()> on_report = [] {};
+  };
+
+  // `path` is where copies are made, beside the journal; what an earlier life left there is removed. A full backup is
+  // told the `settings`, which are the paths that the coordinator runs with.
+  BackupDesk(CoreLoop& core, SqliteDatabase& database, NoteStore& notes, std::string path, const Clock& clock,
+             std::map<std::string, std::string> settings = {});
   ~BackupDesk();
 
-  // Told when one was made.
-  void set_follower(std::function<void(absl::Time at)> follower) { follower_ = std::move(follower); }
+  // Reads the problem of the last full backup.
+  absl::Status Open();
+  void set_follower(Follower follower) { follower_ = std::move(follower); }
+
+  // Records how a full backup has ended. `problem` is empty if it is complete.
+  void Report(const std::string& problem);
+  // Returns what `status` says about the last full backup, or an empty string.
+  const std::string& problem() const { return problem_; }
 
   // FailedPrecondition while another is made or being sent.
-  void Make(GivenUp given_up, Done done);
+  void Make(const v1::BackupRequest& request, GivenUp given_up, Done done);
   // Whether none is being made or sent.
   bool idle() const { return making_ == nullptr && sent_.expired(); }
 
@@ -48,6 +67,7 @@ class BackupDesk {
     GivenUp given_up;
     Done done;
     std::unique_ptr<SnapshotCopy> copy;
+    bool is_part_of_full_backup = false;
   };
 
   void Step();
@@ -56,9 +76,12 @@ class BackupDesk {
 
   CoreLoop& core_;
   SqliteDatabase& database_;
+  NoteStore& notes_;
   const std::string path_;
   const Clock& clock_;
-  std::function<void(absl::Time at)> follower_ = [](absl::Time) {};
+  const std::map<std::string, std::string> settings_;
+  Follower follower_;
+  std::string problem_;
   std::unique_ptr<Making> making_;
   std::weak_ptr<BackupFile> sent_;  // it takes room for as long as somebody has it
   SideThreads checking_{core_};

@@ -58,6 +58,7 @@ const std::map<std::string, std::set<Role>> kExpected = {
     {"RemoveArchive", {Role::kOperator}},
     {"FetchArchive", {Role::kAgent}},
     {"Backup", {Role::kOperator}},
+    {"ReportBackup", {Role::kOperator}},
     {"ListSchedules", {Role::kOperator, Role::kViewer}},
     {"ListOpenings", {Role::kOperator, Role::kViewer}},
     {"PauseSchedules", {Role::kOperator}},

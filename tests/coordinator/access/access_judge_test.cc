@@ -133,6 +133,7 @@ TEST_F(AccessJudgeTest, APipelineHasNoWayToProduction) {
   EXPECT_TRUE(May("ci", "RemoveArchive", archive));
   v1::BackupRequest backup;
   EXPECT_FALSE(May("ci", "Backup", backup));
+  EXPECT_FALSE(May("ci", "ReportBackup", v1::ReportBackupRequest()));
 }
 
 TEST_F(AccessJudgeTest, ARightToOneArchiveAllowsOnlyItsDescribedTarget) {

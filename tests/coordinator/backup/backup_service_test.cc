@@ -76,7 +76,7 @@ class BackupServiceTest : public testing::Test {
   const std::string path_ = state_ + "/journal.backup";
   std::unique_ptr<SqliteJournal> journal_ = JournalIn(state_);
   CoreLoop core_{SystemClock()};
-  BackupDesk desk_{core_, journal_->database(), path_, SystemClock()};
+  BackupDesk desk_{core_, journal_->database(), journal_->note_store(), path_, SystemClock()};
   DenyList deny_list_{""};
   CallerGate gate_{&deny_list_, /*insecure=*/true};
   BackupService service_{core_, gate_, desk_};
@@ -123,10 +123,11 @@ TEST_F(BackupServiceTest, TheJournalGoesOnAndTheNextBackupHasIt) {
 
 TEST_F(BackupServiceTest, OneAtATime) {
   const absl::Status second = OnCore([this] {
-    desk_.Make([] { return false; }, [](absl::StatusOr<std::shared_ptr<BackupFile>>) {});
+    desk_.Make(
+        {}, [] { return false; }, [](absl::StatusOr<std::shared_ptr<BackupFile>>) {});
     absl::Status refused;
-    desk_.Make([] { return false; },
-               [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { refused = file.status(); });
+    desk_.Make(
+        {}, [] { return false; }, [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { refused = file.status(); });
     return refused;
   });
   EXPECT_EQ(second.code(), absl::StatusCode::kFailedPrecondition);
@@ -136,8 +137,9 @@ TEST_F(BackupServiceTest, OneAtATime) {
 TEST_F(BackupServiceTest, AsLongAsItIsSentItIsTheOne) {
   std::promise<std::shared_ptr<BackupFile>> made;
   core_.Post([&] {
-    desk_.Make([] { return false; },
-               [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { made.set_value(file.ok() ? *file : nullptr); });
+    desk_.Make(
+        {}, [] { return false; },
+        [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { made.set_value(file.ok() ? *file : nullptr); });
   });
   std::shared_ptr<BackupFile> file = made.get_future().get();
   ASSERT_NE(file, nullptr);
@@ -149,8 +151,9 @@ TEST_F(BackupServiceTest, AsLongAsItIsSentItIsTheOne) {
 TEST_F(BackupServiceTest, WhoIsGoneIsNotWaitedFor) {
   std::promise<absl::Status> ended;
   core_.Post([&] {
-    desk_.Make([] { return true; },
-               [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { ended.set_value(file.status()); });
+    desk_.Make(
+        {}, [] { return true; },
+        [&](absl::StatusOr<std::shared_ptr<BackupFile>> file) { ended.set_value(file.status()); });
   });
   EXPECT_EQ(ended.get_future().get().code(), absl::StatusCode::kCancelled);
   EXPECT_FALSE(std::filesystem::exists(path_));
@@ -167,6 +170,14 @@ TEST_F(BackupServiceTest, ADamagedJournalGivesNoBackup) {
   EXPECT_EQ(received.status.error_code(), grpc::StatusCode::DATA_LOSS) << received.status.error_message();
   EXPECT_EQ(received.parts, 0);
   EXPECT_FALSE(std::filesystem::exists(path_));
+}
+
+TEST_F(BackupServiceTest, AJournalThatCouldNotBeRestoredGivesNoBackup) {
+  ASSERT_TRUE(
+      OnCore([&] { return journal_->database().Execute("UPDATE records SET crc32 = 1 WHERE sequence = 7"); }).ok());
+  const Received received = Take();
+  EXPECT_EQ(received.status.error_code(), grpc::DATA_LOSS);
+  EXPECT_THAT(received.status.error_message(), testing::HasSubstr("record 7 is damaged"));
 }
 
 TEST_F(BackupServiceTest, WithoutACertificateNobodyTakesOne) {

@@ -66,6 +66,48 @@ TEST_F(RestoreBackupTest, CertificatesThatWereRevokedAfterTheBackupStayRevoked) 
   EXPECT_EQ(*ParseDenyList(JournalIn(state_)->note_store().Get("denied/told")->value()), *ParseDenyList("1a\n2b"));
 }
 
+TEST_F(RestoreBackupTest, TheCoordinatorStartsOnlyWithTheRestrictionsOfTheBackup) {
+  const std::string saved =
+      "rules:\n- {who: [root], may: [administer]}\n- {who: [ci], may: [deploy], archives: [app], clusters: [a, b]}\n";
+  ASSERT_TRUE(
+      JournalIn(state_)->note_store().Change({{"access/rules", saved + "others: look"}, {"denied/listed", "1a"}}).ok());
+  Backup();
+  ASSERT_TRUE(Restore().ok());
+  const std::string access = directory_ / "access.yaml";
+  const std::string denied = directory_ / "denied";
+  const auto journal = JournalIn(state_);
+  const auto refusal = [&](const RestrictionSettings& settings) {
+    return std::string(CheckKeepsRestrictions(journal->note_store(), settings).message());
+  };
+  EXPECT_EQ(refusal({access, denied}), "") << "the saved rules apply while the files are missing";
+  EXPECT_THAT(refusal({"", denied}), HasSubstr("names no access file"));
+  EXPECT_THAT(refusal({access, ""}), HasSubstr("names no deny list"));
+  EXPECT_THAT(refusal({access, denied, /*insecure=*/true}), HasSubstr("insecure"));
+  const std::pair<std::string, const char*> files[] = {
+      {saved + "others: nothing", ""},
+      {"rules: [{who: [root], may: [patch]}, {who: [ci], may: [deploy], archives: [app], clusters: [a]}]\nothers: look",
+       ""},
+      {saved, "anybody"},
+      {saved + "- {who: [guest], may: [drill]}\nothers: look", "guest"},
+      {saved + "- {who: [ci], may: [deploy], clusters: [a]}\nothers: look", "ci"},
+      {saved + "- {who: [ci], may: [deploy], archives: [app], labels: env=prod}\nothers: look", "ci"},
+  };
+  for (const auto& [text, person] : files) {
+    std::ofstream(access) << text;
+    const std::string refused = refusal({access, denied});
+    EXPECT_EQ(refused.empty(), *person == '\0') << text << refused;
+    EXPECT_THAT(refused, HasSubstr(refused.empty() ? "" : std::string(" allows ") + person));
+  }
+  std::filesystem::remove(access);
+  std::ofstream(denied) << "2b\n";
+  EXPECT_THAT(refusal({access, denied}), HasSubstr("certificate 1a"));
+
+  EXPECT_FALSE(AdmitRestoredJournal(journal->note_store(), {}).ok());
+  std::ofstream(denied) << "1a\n";
+  EXPECT_TRUE(AdmitRestoredJournal(journal->note_store(), {access, denied}).ok());
+  EXPECT_TRUE(AdmitRestoredJournal(journal->note_store(), {}).ok()) << "from then on, the settings are the operator's";
+}
+
 TEST_F(RestoreBackupTest, TheBackupIsTheJournalAndTheOldOneIsKept) {
   Backup();
   Append("three");
@@ -254,10 +296,12 @@ TEST_F(RestoreBackupTest, TheCommand) {
   command.authority = directory_.path();
   std::ofstream(directory_ / "ca.pem") << "a CA that has revoked nothing";
   EXPECT_EQ(RunRestoreCommand(command, clock_, out, err), 0);
-  EXPECT_EQ(out.str(), "the journal in " + state_ + " was restored from " + backup_ +
-                           ", up to record 2\n  the previous journal was kept as " + state_ + "/" + kKept +
-                           "\n  next: systemctl start jettyfleet-coordinator\n  then: jettyfleet restore CLUSTER, to "
-                           "bring back any nodes that were out of service when the backup was made\n");
+  EXPECT_THAT(out.str(), testing::StartsWith("the journal in " + state_ + " was restored from " + backup_ +
+                                             ", up to record 2\n  the previous journal was kept as " + state_ + "/" +
+                                             kKept + "\n  revocations since "));
+  EXPECT_THAT(out.str(),
+              testing::EndsWith("\n  next: systemctl start jettyfleet-coordinator\n  then: jettyfleet restore CLUSTER, "
+                                "to bring back any nodes that were out of service when the backup was made\n"));
   command.backup = directory_ / "none";
   err.str("");
   EXPECT_EQ(RunRestoreCommand(command, clock_, out, err), 1);
