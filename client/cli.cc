@@ -18,6 +18,7 @@
 #include "client/command/time_argument.h"
 #include "client/console.h"
 #include "client/coordinators.h"
+#include "client/credentials_bundle.h"
 #include "client/options.h"
 #include "client/session.h"
 #include "client/validate/file_kinds.h"
@@ -123,6 +124,12 @@ class CommandLine {
       return FailUsage(console_, "-o html is supported only by 'report', 'drill report' and 'rollout report'");
     }
     if (app_.count("--certs") > 0) settings_.bundle.reset();
+    if (NeedsSettings() && !settings_.bundle.has_value() && WithoutKeys(settings_.certs) != settings_.certs) {
+      return FailWith(console_,
+                      absl::StrCat("--certs takes a directory, but was given a key or a bundle; pass a bundle in ",
+                                   kCredentialsVariable),
+                      kExitUnreachable);
+    }
     // Monitoring shows what is on standard output.
     const Console both{console_.out, console_.out};
     Session session(settings_, given_.as_plugin ? both : console_);
@@ -280,7 +287,9 @@ class CommandLine {
     command->add_option("id", given_.id,
                         choice == DefaultRollout::kDeploymentInEffect
                             ? "The rollout's id (default: the newest deployment that is still in effect)"
-                            : "The rollout's id (default: the newest)");
+                        : choice == DefaultRollout::kNewestAnywhere
+                            ? "The rollout's id (default: the newest)"
+                            : "The rollout's id (default: the one that is running or paused)");
     AddClusterOption(command);
     return command;
   }
@@ -650,13 +659,12 @@ class CommandLine {
         AddAboutRollout(rollout, "report", "Show how long each step took, and what clients got", RunDrillReport));
     AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
     AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new release keep it", RunAbort,
-                           DefaultRollout::kNewestOfCluster),
+                           DefaultRollout::kToStop),
            true);
     AddWhy(AddAboutRollout(rollout, "pause", "Pause a rollout before it starts on the next node", RunRolloutPause,
-                           DefaultRollout::kNewestOfCluster),
+                           DefaultRollout::kToStop),
            false);
-    AddWhy(AddAboutRollout(rollout, "resume", "Resume a paused rollout", RunRolloutResume,
-                           DefaultRollout::kNewestOfCluster),
+    AddWhy(AddAboutRollout(rollout, "resume", "Resume a paused rollout", RunRolloutResume, DefaultRollout::kToResume),
            false);
     CLI::App* const back = AddAboutRollout(
         rollout, "rollback", "Roll back to the release that each node had before a rollout, even if no node is serving",

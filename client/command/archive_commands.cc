@@ -216,6 +216,7 @@ grpc::Status ArchiveUpload::Attempt(const v1::PushHeader& header, v1::PushArchiv
 
 absl::StatusOr<PackedFolder> PackFolder(const std::string& folder) {
   PackedFolder packed;
+  uint64_t bytes = 0;
   std::error_code error;
   const std::filesystem::path root = std::filesystem::canonical(folder, error);
   if (error) return Refuse(folder, error.message());
@@ -235,6 +236,13 @@ absl::StatusOr<PackedFolder> PackFolder(const std::string& folder) {
     }
     if (packed.set.files_size() >= kMostConfigurationFiles) {
       return Refuse(folder, absl::StrCat("there are more than ", kMostConfigurationFiles, " files"));
+    }
+    // This is checked before the file is read, because all files are held in memory.
+    std::error_code has_no_size;
+    if (const uint64_t size = entry->file_size(has_no_size); !has_no_size) bytes += size;
+    if (bytes > kLargestConfigurationBytes && !absl::EndsWithIgnoreCase(entry->path().string(), ".war")) {
+      return Refuse(folder, absl::StrCat("its files have more than ", kLargestConfigurationBytes >> 20,
+                                         " MiB together, which is the limit for a configuration"));
     }
     if (absl::Status added = Add(root, entry->path(), &packed); !added.ok()) return added;
   }

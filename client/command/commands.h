@@ -259,9 +259,9 @@ ExitCode RunRolloutPlan(Session& session, const Arguments& arguments);
 ExitCode RunRolloutStart(Session& session, const Arguments& arguments);
 ExitCode RunRolloutList(Session& session, const Arguments& arguments);
 ExitCode RunRolloutHistory(Session& session, const Arguments& arguments);
-// Says which rollout a command means without an id. The last two are for commands that change something, and need a
-// cluster's name if there are several.
-enum class DefaultRollout { kNewestAnywhere, kNewestOfCluster, kDeploymentInEffect };
+// Says which rollout a command means without an id. If there are several clusters and none is named, kToStop and
+// kToResume mean the only rollout that is running or paused, and kDeploymentInEffect is refused.
+enum class DefaultRollout { kNewestAnywhere, kToStop, kToResume, kDeploymentInEffect };
 // Runs a command that takes a rollout's id, and chooses the rollout if the id is empty.
 ExitCode RunOnRollout(Session& session, Arguments arguments, DefaultRollout choice, CommandFunction run);
 // Begins the rollout that takes that one back and, unless `detach`, watches it to its end.

@@ -1,7 +1,11 @@
+#include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/interrupt.h"
@@ -100,13 +104,61 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
   return worst;
 }
 
-// Fails with a usage error if the caller can see several clusters.
-ExitCode CheckThereIsOneCluster(Session& session) {
-  v1::GetStatusResponse visible;
-  if (const ExitCode read = ChooseClusters(session, "", &visible); read != kExitYes) return read;
-  if (visible.clusters_size() <= 1) return kExitYes;
-  return FailUsage(session.console(),
-                   "there is more than one cluster; name one with --cluster, or give the rollout's id");
+// Returns null if there is none. A catch-up may follow a paused rollout by itself, and nobody means it by `rollout
+// resume`, so it counts only while it runs, or if `with_catch_ups` is set.
+const v1::OperationReport* NewestRollout(const v1::ListOperationsResponse& all, bool with_catch_ups) {
+  const v1::OperationReport* newest = nullptr;
+  for (const v1::OperationReport& rollout : all.operations()) {
+    if (!with_catch_ups && rollout.spec().rollout().catches_up() && rollout.has_ended_at()) continue;
+    if (newest == nullptr || FromProto(rollout.began_at()) >= FromProto(newest->began_at())) newest = &rollout;
+  }
+  return newest;
+}
+
+bool HasPausedAfterFailure(const v1::OperationReport& rollout) {
+  return absl::c_any_of(rollout.coded_remarks(),
+                        [](const v1::Remark& remark) { return remark.code() == v1::REMARK_CODE_PAUSED_AFTER_FAILURE; });
+}
+
+// Finds the one rollout that is running or paused on any of the `clusters`, and sets `id`.
+ExitCode ChooseOpenRollout(Session& session, const v1::GetStatusResponse& clusters, DefaultRollout choice,
+                           std::string* id) {
+  // The list of all clusters' rollouts is limited, so it may lack one that has been paused for long.
+  v1::ListOperationsResponse recent;
+  if (const ExitCode read = ReadOperations(session, "", "rollout", &recent); read != kExitYes) return read;
+  std::set<std::string> candidates;
+  for (const v1::OperationReport& rollout : recent.operations()) {
+    if (!HasEnded(rollout.state()) || HasPausedAfterFailure(rollout)) candidates.insert(rollout.spec().cluster());
+  }
+  for (const v1::ClusterStatus& cluster : clusters.clusters()) {
+    const auto is_paused = [](const v1::ReleaseStatus& one) { return one.state() == v1::ReleaseStatus::STATE_PAUSED; };
+    if (!cluster.running_operation().empty() || absl::c_any_of(cluster.releases(), is_paused)) {
+      candidates.insert(cluster.cluster());
+    }
+  }
+  std::map<std::string, std::string> open;
+  std::map<std::string, std::string> paused_after_failure;
+  for (const std::string& cluster : candidates) {
+    v1::ListOperationsResponse all;
+    if (const ExitCode read = ReadOperations(session, cluster, "rollout", &all); read != kExitYes) return read;
+    const v1::OperationReport* const newest = NewestRollout(all, /*with_catch_ups=*/false);
+    if (newest == nullptr) continue;
+    if (!HasEnded(newest->state())) {
+      open[newest->id()] = cluster;
+    } else if (HasPausedAfterFailure(*newest)) {
+      paused_after_failure[newest->id()] = cluster;
+    }
+  }
+  // A rollout that has paused after a failure changes nothing any more, so it does not get in the way of a stop.
+  if (choice == DefaultRollout::kToResume || open.empty()) open.merge(paused_after_failure);
+  if (open.size() == 1) {
+    *id = open.begin()->first;
+    return kExitYes;
+  }
+  const std::string problem = open.empty() ? "there is more than one cluster, and no rollout is running or paused"
+                                           : absl::StrCat("more than one rollout is running or paused (",
+                                                          absl::StrJoin(open, ", ", absl::PairFormatter(" on ")), ")");
+  return FailUsage(session.console(), problem + "; name a cluster with --cluster, or give the rollout's id");
 }
 
 // Starts an operation that waits for no other, then follows it or tells of it.
@@ -180,17 +232,20 @@ ExitCode RunRolloutHistory(Session& session, const Arguments& arguments) {
 ExitCode RunOnRollout(Session& session, Arguments arguments, DefaultRollout choice, CommandFunction run) {
   if (!arguments.id.empty()) return run(session, arguments);
   if (choice != DefaultRollout::kNewestAnywhere && arguments.cluster.empty()) {
-    if (const ExitCode only = CheckThereIsOneCluster(session); only != kExitYes) return only;
+    v1::GetStatusResponse visible;
+    if (const ExitCode read = ChooseClusters(session, "", &visible); read != kExitYes) return read;
+    if (visible.clusters_size() > 1 && choice == DefaultRollout::kDeploymentInEffect) {
+      return FailUsage(session.console(),
+                       "there is more than one cluster; name one with --cluster, or give the rollout's id");
+    }
+    if (visible.clusters_size() > 1) {
+      const ExitCode chosen = ChooseOpenRollout(session, visible, choice, &arguments.id);
+      return chosen == kExitYes ? run(session, arguments) : chosen;
+    }
   }
   v1::ListOperationsResponse all;
   if (const ExitCode read = ReadOperations(session, arguments.cluster, "rollout", &all); read != kExitYes) return read;
-  const v1::OperationReport* newest = nullptr;
-  for (const v1::OperationReport& rollout : all.operations()) {
-    // A catch-up may follow a paused rollout by itself, and nobody means it by `rollout resume`.
-    if (choice != DefaultRollout::kNewestAnywhere && rollout.spec().rollout().catches_up() && rollout.has_ended_at())
-      continue;
-    if (newest == nullptr || FromProto(rollout.began_at()) >= FromProto(newest->began_at())) newest = &rollout;
-  }
+  const v1::OperationReport* const newest = NewestRollout(all, choice == DefaultRollout::kNewestAnywhere);
   if (newest == nullptr) return session.Fail({grpc::StatusCode::NOT_FOUND, "no rollout yet"});
   arguments.id = newest->id();
   if (choice == DefaultRollout::kDeploymentInEffect) {

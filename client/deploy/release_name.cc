@@ -1,6 +1,10 @@
 #include "client/deploy/release_name.h"
 
+#include <iconv.h>
+
+#include <clocale>
 #include <cstddef>
+#include <cstdint>
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
@@ -17,9 +21,42 @@ constexpr std::size_t kLongestDerivedName = kLongestArchiveName - 9;
 constexpr absl::string_view kExtensions[] = {".gz",  ".xz",  ".bz2", ".zst", ".tar", ".tgz",
                                              ".txz", ".zip", ".war", ".jar", ".ear"};
 
+// Spells letters such as "ü" with those of ASCII. What has no such spelling becomes a question mark. If the C library
+// cannot do that, the text stays as it is.
+std::string Transliterated(absl::string_view text) {
+  // One character may become several, but never more than this many for each of its bytes.
+  constexpr std::size_t kMaxGrowth = 8;
+  std::string input(text);
+  const locale_t utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  if (utf8 == nullptr) return input;
+  const locale_t previous = uselocale(utf8);
+  iconv_t converter = iconv_open("ASCII//TRANSLIT", "UTF-8");
+  std::string output(kMaxGrowth * input.size(), '\0');
+  char* from = input.data();
+  char* to = output.data();
+  std::size_t unread = input.size();
+  std::size_t room = output.size();
+  if (reinterpret_cast<std::intptr_t>(converter) != -1) {
+    iconv(converter, &from, &unread, &to, &room);
+    iconv_close(converter);
+  }
+  uselocale(previous);
+  freelocale(utf8);
+  return unread > 0 ? input : output.substr(0, output.size() - room);
+}
+
+// A browser saves the second download of "app.war" as "app (1).war" or "app(1).war".
+absl::string_view WithoutCopyNumber(absl::string_view stem) {
+  absl::string_view rest = stem;
+  if (!absl::ConsumeSuffix(&rest, ")")) return stem;
+  const std::size_t open = rest.find_last_not_of("0123456789");
+  const bool is_number = open != absl::string_view::npos && open > 0 && open + 1 < rest.size() && rest[open] == '(';
+  return is_number ? absl::StripTrailingAsciiWhitespace(rest.substr(0, open)) : stem;
+}
+
 std::string AsArchiveName(absl::string_view text) {
   std::string name;
-  for (const char c : text.substr(0, kLongestDerivedName)) {
+  for (const char c : Transliterated(text).substr(0, kLongestDerivedName)) {
     if (name.empty() && !absl::ascii_isalnum(c)) continue;
     name += absl::ascii_isalnum(c) || absl::StrContains("._+", c) ? c : '-';
   }
@@ -40,8 +77,11 @@ ReleaseName NameOfFile(absl::string_view path, absl::string_view manifest_versio
   path = path.substr(0, path.find_last_not_of('/') + 1);
   absl::string_view stem = path.substr(path.rfind('/') + 1);
   for (const absl::string_view extension : kExtensions) {
-    if (absl::EndsWithIgnoreCase(stem, extension)) stem.remove_suffix(extension.size());
+    if (!absl::EndsWithIgnoreCase(stem, extension)) continue;
+    stem.remove_suffix(extension.size());
+    stem = WithoutCopyNumber(stem);
   }
+  stem = WithoutCopyNumber(stem);
   for (std::size_t at = 1; at < stem.size(); ++at) {
     if ((stem[at] != '-' && stem[at] != '_') || !BeginsWithVersion(stem.substr(at + 1))) continue;
     return {AsArchiveName(stem.substr(0, at)), AsArchiveName(stem.substr(at + 1))};

@@ -64,7 +64,10 @@ absl::StatusOr<SetupSite> SurveySite(const Settings& settings, const SetupArgume
 
 void PrintCommands(const SetupSite& site, const SetupArguments& arguments, std::ostream& out) {
   const auto print = [&out](const std::string& host, const std::vector<SetupStep>& steps) {
-    for (const SetupStep& step : steps) out << "\n# " << host << ": " << step.action << "\n(" << step.command << ")\n";
+    // If the script is piped into a shell, ssh would otherwise read the rest of it.
+    for (const SetupStep& step : steps) {
+      out << "\n# " << host << ": " << step.action << "\n(" << step.command << ") </dev/null\n";
+    }
   };
   out << "set -e\n";
   print(site.own_host, CoordinatorSteps(site));

@@ -64,6 +64,17 @@ std::string FleetNameFor(const std::string& cluster) {
   return absl::StrReplaceAll(absl::AsciiStrToLower(cluster), {{"_", "-"}});
 }
 
+// Returns a script that exits with 10 if the host is no node yet. A node is never moved to another cluster, because the
+// new name may be the mistake.
+std::string CheckCluster(const std::string& cluster) {
+  return absl::Substitute(
+      "c=$$(sed -n 's/^ *cluster *=[^[:alnum:]]*\\([[:alnum:]_.-]*\\).*/\\1/p' /etc/jettyfleet/agent.conf || :); "
+      "test -n \"$$c\" || exit 10; test \"$$c\" = $0 || "
+      "{ echo this host is a node of cluster $$c: to move it to $0, remove /etc/jettyfleet/agent.conf there first; "
+      "exit 1; }; ",
+      ShellWord(cluster));
+}
+
 absl::Status AddSetupHost(const std::string& cluster, const std::string& destination, bool is_node,
                           std::vector<SetupHost>* hosts) {
   const std::string name = destination.substr(destination.rfind('@') + 1);
@@ -127,6 +138,7 @@ std::vector<SetupStep> AgentSteps(const SetupSite& site, const SetupHost& host) 
       "test -e /etc/jettyfleet/pki/ca.pem || exit 10; "
       "grep -qF -e \"$(sed -n 2p)\" /etc/jettyfleet/pki/ca.pem || "
       "{ echo this host belongs to another fleet: purge jettyfleet-agent there first; exit 1; }; ",
+      host.is_node ? CheckCluster(site.cluster) : "",
       host.is_balancer ? "grep -q ^haproxy-socket /etc/jettyfleet/agent.conf || exit 10; " : "",
       "systemctl show -P StatusText jettyfleet-agent | grep -q ^connected || exit 10");
   std::string identity =

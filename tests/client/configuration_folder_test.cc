@@ -38,6 +38,14 @@ TEST_F(ConfigurationFolderTest, WhatEditorsLeaveStaysBehind) {
   EXPECT_EQ(packed->left_out.size(), 2u);
 }
 
+TEST_F(ConfigurationFolderTest, ALargeFolderIsRefusedBeforeAllOfItIsRead) {
+  for (const char* const name : {"a", "b", "c"}) {
+    Write(name, "");
+    std::filesystem::resize_file(folder_ + "/" + name, 40 << 20);
+  }
+  EXPECT_THAT(Refusal(), HasSubstr("more than 64 MiB together"));
+}
+
 TEST_F(ConfigurationFolderTest, AMaskedValueIsNeverPushedBackAsOne) {
   Write("start.ini", "port=1\njetty.sslContext.keyStorePassword=***1a2b\n");
   EXPECT_THAT(Refusal(), HasSubstr("start.ini: line 2 has a masked value"));

@@ -109,9 +109,14 @@ class FakeFleetService final : public v1::FleetService::Service {
     *response = verification;
     return status;
   }
-  grpc::Status ListOperations(grpc::ServerContext*, const v1::ListOperationsRequest*,
+  grpc::Status ListOperations(grpc::ServerContext*, const v1::ListOperationsRequest* request,
                               v1::ListOperationsResponse* response) override {
-    *response = operations;
+    for (const v1::OperationReport& report : operations.operations()) {
+      const std::string& cluster = report.spec().cluster();
+      if (cluster.empty() || request->cluster().empty() || cluster == request->cluster()) {
+        *response->add_operations() = report;
+      }
+    }
     *response->add_operations() = operation;
     return status;
   }

@@ -274,6 +274,36 @@ TEST_F(RolloutTest, TheNewestIsMeantWhereNoneIsNamed) {
   EXPECT_THAT(Ask({"list"}).out, testing::AllOf(HasSubstr("ro-1"), HasSubstr("ro-2"), testing::Not(HasSubstr("d-1"))));
 }
 
+TEST_F(RolloutTest, WithSeveralClustersTheOnlyOpenRolloutIsMeant) {
+  HaveClusters();
+  const auto add = [this](const std::string& id, const char* cluster, v1::OperationState state) {
+    v1::OperationReport* const rollout = AddRollout(id, "1", 1795435200 + service().operations.operations_size());
+    rollout->mutable_spec()->set_cluster(cluster);
+    rollout->set_state(state);
+    return rollout;
+  };
+  add("ro-old", "blue", v1::OPERATION_STATE_PASSED);
+  EXPECT_EQ(Ask({"abort", "--why", "enough"}).code, 2);
+  add("ro-failed", "lab", v1::OPERATION_STATE_FAILED)
+      ->add_coded_remarks()
+      ->set_code(v1::REMARK_CODE_PAUSED_AFTER_FAILURE);
+  EXPECT_EQ(Ask({"resume"}).code, 0);
+  EXPECT_EQ(service().resumed.operation_id(), "ro-failed");
+
+  add("ro-open", "blue", v1::OPERATION_STATE_RUNNING);
+  add("ro-newest", "green", v1::OPERATION_STATE_PASSED);
+  EXPECT_EQ(Ask({"abort", "--why", "enough"}).code, 0);
+  EXPECT_EQ(service().aborted.operation_id(), "ro-open");
+  EXPECT_EQ(Ask({"pause"}).code, 0);
+  EXPECT_EQ(service().paused.operation_id(), "ro-open");
+  EXPECT_EQ(Ask({"rollback"}).code, 2);
+
+  add("ro-second", "green", v1::OPERATION_STATE_PAUSED);
+  const Outcome unclear = Ask({"pause"});
+  EXPECT_EQ(unclear.code, 2);
+  EXPECT_THAT(unclear.err, HasSubstr("ro-open on blue, ro-second on green"));
+}
+
 TEST_F(RolloutTest, ARollback) {
   HaveHistory();
   const Outcome outcome = Ask({"rollback", "--why", "ticket 8", "--detach"});

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Tests what `deploy` does before it needs an agent: names, JUnit, and a pipeline's one secret."""
 import json
+import subprocess
 import unittest
 import xml.etree.ElementTree
 import zipfile
@@ -55,6 +56,29 @@ class DeployTest(FleetTest):
         cut = self.client_with({"JETTYFLEET_CREDENTIALS": bundle[:len(bundle) // 2]}, "releases")
         self.assertEqual(cut.returncode, 2, cut)
         self.assertNotIn(bundle[:20], cut.stderr)
+
+    def test_a_secret_in_the_wrong_place_is_not_printed(self):
+        self.succeeds("pki", "issue", "--dir", "authority", "--role", "operator", "--name", "ci", "--bundle", "secret")
+        bundle, key = (self.folder / "secret").read_text().strip(), (self.folder / "admin/key.pem").read_text()
+        wrapped = "\n".join(bundle[at:at + 76] for at in range(0, len(bundle), 76))
+        for secret, piece in ((bundle, bundle[600:620]), (wrapped, bundle[608:628]), (key, key.splitlines()[1])):
+            for argv in ([f"--certs={secret}", "releases"], ["releases", "u", "--", secret],
+                         ["--certs=admin", f"--coordinator={secret}", "releases"],
+                         ["--certs=admin", f"--coordinator={self.address}", "deploy", "--", secret]):
+                refused = self.client_with({}, *argv)
+                self.assertNotEqual(refused.returncode, 0, refused)
+                self.assertNotIn(piece, refused.stdout + refused.stderr)
+
+    def test_the_printed_setup_survives_a_pipe_into_a_shell(self):
+        for program, script in (("ssh", 'echo "$2" >>visited; cat >/dev/null'), ("sudo", ":"), ("systemctl", ":")):
+            (self.folder / program).write_text(f"#!/bin/sh\n{script}\n")
+            (self.folder / program).chmod(0o755)
+        printed = self.succeeds("setup", "blue", "--nodes", "n1,n2", "--print")
+        # The steps on this host would change its /etc.
+        steps = printed[printed.index("# n1: "):printed.index("# If the release")]
+        subprocess.run(["bash"], input=steps, cwd=self.folder, env={"PATH": f"{self.folder}:/usr/bin:/bin"},
+                       text=True, capture_output=True, check=False)
+        self.assertEqual(set((self.folder / "visited").read_text().split()), {"n1", "n2"})
 
     def test_cluster_is_an_option_wherever_it_is_an_argument(self):
         for command in ("releases", "rollout list", "drill list", "describe --stored", "schedule list"):

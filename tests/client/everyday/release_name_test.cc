@@ -23,7 +23,12 @@ TEST(ReleaseNameTest, FilesAreSplitAsBuildToolsNameThem) {
       {"shop-2fa-v2.WAR", "shop-2fa", "v2"},
       {"log4j_2.0.zip", "log4j", "2.0"},
       {"app.war", "app", "7.0-beta"},
-      {"app (1).war", "app--1", "7.0-beta"},
+      {"app (1).war", "app", "7.0-beta"},
+      {"app-1.2(12).war", "app", "1.2"},
+      {"solr-9.1.tar (1).gz", "solr", "9.1"},
+      {"übersicht-1.0.war", "ubersicht", "1.0"},
+      {"u\u0308bersicht-1.0.war", "ubersicht", "1.0"},
+      {"größe.war", "grosse", "7.0-beta"},
       {"build-1/jetty-base/", "jetty-base", "7.0-beta"},
   };
   for (const auto& one : cases) {

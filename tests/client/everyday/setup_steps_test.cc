@@ -59,8 +59,21 @@ TEST_F(SetupStepsTest, TheKeyReachesTheAgentThroughAPipe) {
 
 TEST_F(SetupStepsTest, AHostThatHasJoinedGetsNoSecondKey) {
   std::ofstream(root_ / "etc/jettyfleet/pki/ca.pem") << "-----BEGIN\nours\n";
+  std::ofstream(root_ / "etc/jettyfleet/agent.conf") << "node = \"n1\"\ncluster = \"blue\"\n";
   EXPECT_TRUE(RunStep(AgentSteps(site_, host_).back()).has_succeeded);
   EXPECT_EQ(Content("joined"), "none");
+}
+
+TEST_F(SetupStepsTest, ANodeOfAnotherClusterJoinsOnlyOnceTheAdviceIsFollowed) {
+  std::ofstream(root_ / "etc/jettyfleet/pki/ca.pem") << "-----BEGIN\nours\n";
+  std::ofstream(root_ / "etc/jettyfleet/agent.conf") << "cluster=bleu\n";
+  const ShellResult result = RunStep(AgentSteps(site_, host_).back());
+  EXPECT_FALSE(result.has_succeeded);
+  EXPECT_THAT(result.output, HasSubstr("a node of cluster bleu"));
+  EXPECT_EQ(Content("joined"), "none");
+  std::filesystem::remove(root_ / "etc/jettyfleet/agent.conf");
+  EXPECT_TRUE(RunStep(AgentSteps(site_, host_).back()).has_succeeded);
+  EXPECT_THAT(Content("joined"), HasSubstr("--cluster blue"));
 }
 
 TEST_F(SetupStepsTest, AHostOfAnotherFleetIsNotTakenOver) {
