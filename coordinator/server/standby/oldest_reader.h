@@ -4,9 +4,10 @@
 
 namespace jettyfleet {
 
-// 0.2 does not start with a tree in the table of archives, and would ignore smoke tests and alerts.stop_on. A test
-// fails when a stored format changes, so that this limit is reconsidered.
-inline constexpr char kOldestReaderOfState[] = "0.3";
+// Some versions of 0.3 do not read which nodes are held out of service, and would ignore paths.links and a resource's
+// deploy defaults. None of them checks the restrictions of a restored journal. A test fails when a stored format
+// changes, so that this limit is reconsidered.
+inline constexpr char kOldestReaderOfState[] = "0.4";
 
 }  // namespace jettyfleet
 

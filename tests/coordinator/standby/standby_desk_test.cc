@@ -106,7 +106,7 @@ TEST_F(StandbyDeskTest, AMoveThatDoesNotComeAboutHasFailed) {
 
 TEST_F(StandbyDeskTest, AnotherVersionThatReadsTheJournalCanTakeOverAndIsNamed) {
   const auto desk = StartOn("ops-01");
-  for (const std::string version : {"0.3.20261227092547+g3baea0cb", "0.11.0+unknown"}) {
+  for (const std::string version : {"0.4.20270104092547+g3baea0cb", "0.11.0+unknown"}) {
     v1::StandbyReport report = Report("ops-02");
     report.set_version(version);
     IsToTakeOver(*desk, report);
@@ -118,7 +118,7 @@ TEST_F(StandbyDeskTest, WhoCouldNotTakeOverIsNotAskedTo) {
   const auto desk = StartOn("ops-01");
   EXPECT_THAT(Refusal(*desk), HasSubstr("no other host has reported that it can take over"));
   v1::StandbyReport report = Report("ops-02");
-  for (const std::string version : {"0.1.0", "0.2.0"}) {
+  for (const std::string version : {"0.1.0", "0.2.0", "0.3.20261228164827+g896db05b"}) {
     report.set_version(version);
     IsToTakeOver(*desk, report);
     EXPECT_THAT(Refusal(*desk),

@@ -41,7 +41,7 @@ void Collect(const Descriptor& message, std::set<std::string>* names) {
 }
 
 TEST(StoredFormats, TheOldestReaderOpensTheDatabase) {
-  EXPECT_STREQ(kOldestReaderOfState, "0.3");
+  EXPECT_STREQ(kOldestReaderOfState, "0.4");
   EXPECT_EQ(kDatabaseVersion, 2);
   EXPECT_EQ(kJournalSchema, 1);
 }

@@ -5,6 +5,7 @@ import re
 import time
 
 import package_archive
+from configuration import pushed_with, write
 from follow import Visitors
 from harness import BRIEF, REPOSITORY, check
 from labkit import releases, wars
@@ -187,6 +188,39 @@ def test_full_agents_first(lab):
 
 def test_full_coordinator_first(lab):
     _upgrade_in_stages(lab, ["ops-01"], _hosts_with_agents(lab))
+
+
+def _roll_out_configuration(lab, change, node):
+    """Returns what the rollout has printed."""
+    return _succeeds(lab, "rollout", "start", "--archive", pushed_with(lab, change, of=node), "--node", node,
+                     "--bake", "1s", "--why", "lab test")
+
+
+def test_full_what_each_release_of_0_3_has_stored_is_still_used(lab):
+    """A node's own file was replaced by a configuration and restored by a rollback, and another node is out."""
+    with _todays_packages_afterwards(lab):
+        for release in ("896db05b", "9b817eaf"):
+            with _site_of(lab, release):
+                node, absent = [one for one in lab.nodes if one != lab.dc()][:2]
+                own = f"{lab.settings.places.jetty_settings}/start.d/own.ini"
+                lab.write(node, own, "# by hand")
+                said = _roll_out_configuration(lab, write("start.d/own.ini", "# by mistake"), node)
+                _succeeds(lab, "rollout", "rollback", re.search(r"ro-\d{8}-\S+\w", said)[0], "--why", "lab test")
+                _succeeds(lab, "node", "out", absent, "--for", "1h", "--why", "lab test")
+                _succeeds(lab, "backup", *(["--all"] if release == "9b817eaf" else []), "/root/earlier-backup")
+                for host in ["ops-01", *_hosts_with_agents(lab)]:
+                    _install(lab, host)
+                lab.must("ops-01", "sh", "-ec", "systemctl stop jettyfleet-coordinator; jettyfleet restore-backup "
+                         "/root/earlier-backup; rm -r /root/earlier-backup; systemctl start jettyfleet-coordinator")
+                lab.wait_until("status to name the node that is out",
+                               lambda absent=absent: re.search(rf"{absent}.*lab test", lab.jettyfleet("status").out), 60)
+                lab.wait_until("the node to return",
+                               lambda absent=absent: lab.jettyfleet("node", "back", absent, timeout=600).code == 0, 600)
+                _wait_for_restarts(lab, _hosts_with_agents(lab))
+                said = _roll_out_configuration(lab, "rm start.d/own.ini; " + write("start.d/more.ini", "# new"), node)
+                check(lab.run(node, "cat", own).out.strip() == "# by hand", f"{own} is gone: {said}")
+                check(own in said, f"the rollout does not name {own}: {said}")
+                lab.must(node, "rm", own, own.replace("own", "more"))
 
 
 def test_full_a_patch_night_upgrades_the_agents_from_a_repository(lab):

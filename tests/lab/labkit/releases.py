@@ -10,7 +10,7 @@ from .progress import say
 from .shell import LabError, run
 
 # The upgrade tests start from each of these commits. A new release is added here.
-RELEASES = ("97b3716e", "896db05b")
+RELEASES = ("97b3716e", "896db05b", "9b817eaf")
 BUILD_SECONDS = 3 * 3600
 
 
