@@ -212,8 +212,8 @@ def test_full_what_each_release_of_0_3_has_stored_is_still_used(lab):
                     _install(lab, host)
                 lab.must("ops-01", "sh", "-ec", "systemctl stop jettyfleet-coordinator; jettyfleet restore-backup "
                          "/root/earlier-backup; rm -r /root/earlier-backup; systemctl start jettyfleet-coordinator")
-                lab.wait_until("status to name the node that is out",
-                               lambda absent=absent: re.search(rf"{absent}.*lab test", lab.jettyfleet("status").out), 60)
+                lab.wait_until("status to name the node that is out", lambda absent=absent: re.search(
+                    rf"{absent}.*lab test", lab.jettyfleet("status").out), 60)
                 lab.wait_until("the node to return",
                                lambda absent=absent: lab.jettyfleet("node", "back", absent, timeout=600).code == 0, 600)
                 _wait_for_restarts(lab, _hosts_with_agents(lab))
