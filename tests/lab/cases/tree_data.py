@@ -88,17 +88,18 @@ def test_full_a_database_that_stays_in_the_first_tree_outlives_a_rollback(lab):
         release = push(lab, "/root/shop-2.tgz", "shop")
         with real_clients(lab, PAGE):
             lab.wait_until("every node to have orders", lambda: min(_orders(lab)) > 5, 60)
-        orders = _orders(lab)
 
-        def check_nodes(version):
-            check(nodes_that_show(lab, 8080, PAGE, f"release-{version} ") == lab.nodes, f"not every node has {version}")
-            check(_orders(lab) == orders, f"the nodes had {orders} orders, and have {_orders(lab)}")
-        rollout = roll_out(lab, *release)
-        check_nodes("2")
-        roll_back(lab, rollout)
-        check_nodes("1")
-        roll_out(lab, *release)
-        check_nodes("2")
+            def switch_to(version, operation, *arguments):
+                before = _orders(lab)
+                result = operation(lab, *arguments)
+                check(nodes_that_show(lab, 8080, PAGE, f"release-{version} ") == lab.nodes, f"a node lacks {version}")
+                after = _orders(lab)
+                check(all(a >= b for a, b in zip(after, before)), f"the nodes had {before} orders, and have {after}")
+                return result
+            rollout = switch_to("2", roll_out, *release)
+            switch_to("1", roll_back, rollout)
+            switch_to("2", roll_out, *release)
+        print(f"    the nodes have kept {_orders(lab)} orders", flush=True)
 
 
 @on_a_bare_cluster
