@@ -29,6 +29,7 @@
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/digest/tree_digest.h"
 #include "common/archive/release_kind.h"
+#include "common/archive/tree_paths.h"
 #include "common/sha256.h"
 
 namespace jettyfleet {
@@ -77,6 +78,16 @@ void MarkFilesOpenForWriting(SurveyedTree* tree) {
 bool IsKnownToBeMissing(const std::string& path) {
   std::error_code error;
   return !std::filesystem::exists(path, error) && !error;
+}
+
+// Adds the links of `other` that lead to their own path in the tree at `deployed`, unless they conflict with `wanted`.
+void AddLinksToOwnData(const SurveyedTree& other, const std::string& deployed, TreeLinks* wanted) {
+  for (const auto& link : LinksToSamePath(other.real_path, SiteLinksOf(other), deployed)) {
+    const bool conflicts = absl::c_any_of(*wanted, [&link](const auto& present) {
+      return IsAtOrBelow(present.first, link.first) || IsAtOrBelow(link.first, present.first);
+    });
+    if (!conflicts && !IsKnownToBeMissing(JoinTreePath(deployed, link.first))) wanted->insert(link);
+  }
 }
 
 class LinkedTree final : public LinkedRelease {
@@ -279,11 +290,26 @@ class LinkedTree final : public LinkedRelease {
     TreeLinks described = rules_.links;
     std::erase_if(described, [](const auto& link) { return IsKnownToBeMissing(link.second); });
     wanted_links_ = WantedLinks(deployed_tree(), described);
-    // The deployed tree has no such link, because it has the data itself.
-    if (next_.has_value() && deployed_.ok()) {
-      wanted_links_.merge(LinksToSamePath(next_->tree.real_path, SiteLinksOf(next_->tree), real_path));
+    if (!deployed_.ok()) return absl::OkStatus();
+    // If the deployed tree holds the data itself, only the trees that lead to that data have the link.
+    if (next_.has_value()) AddLinksToOwnData(next_->tree, real_path, &wanted_links_);
+    if (const std::optional<SurveyedTree> previous = ListPreviousTree(limits)) {
+      AddLinksToOwnData(*previous, real_path, &wanted_links_);
     }
     return absl::OkStatus();
+  }
+
+  // Lists the tree that served before the deployed one, unless that is the next one too.
+  std::optional<SurveyedTree> ListPreviousTree(const SurveyLimits& limits) const {
+    for (const LinkRecord& record : ReadLinkRecords(kept_)) {
+      if (record.real_path == RealPathOf(deployed_.get()) || kept_.IsOnlyStaged(record.sha256)) continue;
+      if (next_.has_value() && record.real_path == next_->tree.real_path) break;
+      SurveyedTree tree = {.top = OpenRelease(record.real_path), .real_path = record.real_path};
+      if (!tree.top.ok()) break;
+      tree.listing = ListTree(tree.top.get(), limits.max_entries).value_or(TreeListing());
+      return tree;
+    }
+    return std::nullopt;
   }
 
   TreeDamage DamageOfKeptTree() const {
@@ -305,6 +331,10 @@ class LinkedTree final : public LinkedRelease {
     const TreeLinks obsolete = ObsoleteLinks(deployed_tree(), next_->tree, wanted_links_);
     const bool lacks_covered_files =
         absl::c_any_of(obsolete, [this](const auto& link) { return next_->tree.covered.contains(link.first); });
+    if (!site_files.groups.empty()) {
+      remarks_.push_back(absl::StrCat(next_->tree.real_path, " has files of yours, which stay there; the release is ",
+                                      "unpacked again without them"));
+    }
     return !ReportDamage(damage.any) && next_->tree.is_unpacked && site_files.groups.empty() && !lacks_covered_files;
   }
 

@@ -141,6 +141,30 @@ TEST_F(TreeSiteFilesTest, SoIsDataBehindALinkThatWasMadeManually) {
   EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "data");
 }
 
+TEST_F(TreeSiteFilesTest, AManualLinkIntoTheFirstTreeOutlastsARollbackToThatTree) {
+  RefuseToLeaveFiles(false);
+  Write(At("opt/app-1/data/orders.db"), "data");
+  const std::string first = Deploy(TreeVersion("2"));
+  fs::create_symlink("../app-1/data", target_ + "/data");
+  RefuseToLeaveFiles(true);
+  for (const char* const version : {"3", "4", "2"}) {
+    ASSERT_THAT(RollBack(first), Succeeds());
+    Deploy(TreeVersion(version));
+    EXPECT_EQ(ReadBytes(target_ + "/data/orders.db"), "data") << version;
+  }
+}
+
+TEST_F(TreeSiteFilesTest, AnEditedTreeIsNamedWhenItsReleaseIsDeployedAgain) {
+  RefuseToLeaveFiles(false);
+  Deploy(TreeVersion("2"));
+  const std::string edited = Deployed();
+  Write(edited + "/conf/site.xml", "edit");
+  Deploy(TreeVersion("3"));
+  const v1::ActionResult staged = TestNode::Run(StagingOf(TreeVersion("2")));
+  EXPECT_THAT(staged.DebugString(), testing::HasSubstr(edited + " has files of yours"));
+  EXPECT_EQ(ReadBytes(edited + "/conf/site.xml"), "edit");
+}
+
 TEST_F(TreeSiteFilesTest, WhatTheApplicationWritesIntoItsUnpackedWarCounts) {
   Deploy(TreeVersion("2", {{"webapps/shop.war", "2"}}));
   Unpacked("opt/app/webapps/shop/WEB-INF/lib/shop.jar", "code");
