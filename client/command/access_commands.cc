@@ -10,6 +10,7 @@
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/coordinators.h"
+#include "client/credentials_bundle.h"
 #include "client/session.h"
 #include "common/file.h"
 #include "common/identity.h"
@@ -142,7 +143,7 @@ std::vector<std::string> PrintAll(const Console& console, const std::vector<Issu
 }
 
 std::string RenderAccess(const v1::TestAccessResponse& response, bool colour) {
-  std::string out = absl::StrCat(Harmless(response.who()),
+  std::string out = absl::StrCat(Harmless(WithoutKeys(response.who())),
                                  response.file().empty()
                                      ? ": the coordinator has no access file, so only the certificate's role applies\n"
                                      : "\n");

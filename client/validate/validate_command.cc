@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "absl/strings/str_cat.h"
 #include "absl/types/span.h"
+#include "client/credentials_bundle.h"
 #include "client/validate/file_kinds.h"
 #include "common/description/json_schema.h"
 #include "common/file.h"
@@ -58,7 +59,7 @@ ValidatedFile ValidateFile(const std::string& path, const std::string& given_kin
 // A path may contain bytes that JSON cannot represent.
 void SetText(std::string text, google::protobuf::Value* value) {
   for (std::size_t at; (at = FindInvalidUtf8(text)) != text.npos;) text[at] = '?';
-  value->set_string_value(text);
+  value->set_string_value(WithoutKeys(text));
 }
 
 void SetTexts(const std::vector<std::string>& texts, google::protobuf::ListValue* list) {
@@ -75,9 +76,9 @@ void AddToJson(const ValidatedFile& file, google::protobuf::ListValue* files) {
 }
 
 void PrintValidated(const ValidatedFile& file, const Console& console) {
-  for (const std::string& error : file.diagnostics.errors) console.err << Harmless(error) << std::endl;
+  for (const std::string& error : file.diagnostics.errors) console.err << Harmless(WithoutKeys(error)) << std::endl;
   for (const std::string& warning : file.diagnostics.warnings)
-    console.err << "warning: " << Harmless(warning) << std::endl;
+    console.err << "warning: " << Harmless(WithoutKeys(warning)) << std::endl;
   if (file.diagnostics.errors.empty()) {
     console.out << Harmless(file.diagnostics.file) << ": valid " << file.kind << " file" << std::endl;
   }

@@ -63,6 +63,7 @@ class DeployTest(FleetTest):
         wrapped = "\n".join(bundle[at:at + 76] for at in range(0, len(bundle), 76))
         for secret, piece in ((bundle, bundle[600:620]), (wrapped, bundle[608:628]), (key, key.splitlines()[1])):
             for argv in ([f"--certs={secret}", "releases"], ["releases", "u", "--", secret],
+                         ["validate", "--", secret], ["-o", "json", "validate", "--", secret],
                          ["--certs=admin", f"--coordinator={secret}", "releases"],
                          ["--certs=admin", f"--coordinator={self.address}", "deploy", "--", secret]):
                 refused = self.client_with({}, *argv)
