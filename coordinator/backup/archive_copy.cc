@@ -198,8 +198,9 @@ absl::StatusOr<CopiedArchives> CopyArchives(const ArchiveCopy& copy) {
     const std::string name = absl::StrCat("archive ", entry.name(), ":", entry.version());
     // The version may have had other content once, if it was pushed with --reuse-version.
     absl::Status bound = DoAsOwner(copy.to, [&] { return (*target)->CheckBinding(entry, /*reuse_version=*/true); });
+    absl::StatusOr<bool> has_content = false;
     if (bound.ok()) {
-      const absl::StatusOr<bool> has_content = CopyContent(copy, entry);
+      has_content = CopyContent(copy, entry);
       if (!has_content.ok()) return has_content.status();
       if (!*has_content && WasRemovedMeanwhile(copy.from, entry)) continue;
       if (!*has_content) {
@@ -213,7 +214,7 @@ absl::StatusOr<CopiedArchives> CopyArchives(const ArchiveCopy& copy) {
       continue;
     }
     if (!bound.ok()) return bound;
-    ++copied.versions;
+    if (*has_content) ++copied.versions;
   }
   if (absl::Status recorded = CopyRemovalRecords(copy, &copied.missing); !recorded.ok()) return recorded;
   return copied;

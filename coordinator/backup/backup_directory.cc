@@ -30,6 +30,17 @@ bool IsFullBackup(const std::string& directory) {
   return VersionOf(JournalPathIn(directory)).there && VersionOf(SettingsPathIn(directory)).there;
 }
 
+// Returns the oldest first.
+std::vector<std::string> PathsNamedLikeBackups(const std::string& directory) {
+  std::vector<std::string> paths;
+  for (const std::filesystem::path& path : PathsIn(directory)) {
+    absl::Time time;
+    if (absl::ParseTime(kBackupNameFormat, path.filename().string(), &time, nullptr)) paths.push_back(path);
+  }
+  absl::c_sort(paths);
+  return paths;
+}
+
 // Whatever else somebody has put into the backup's directory stays.
 void RemoveBackup(const std::string& backup) {
   std::error_code ignored;
@@ -69,22 +80,24 @@ std::string JournalPathIn(const std::string& directory) { return absl::StrCat(di
 std::string SettingsPathIn(const std::string& backup) { return backup + "/settings.tar"; }
 
 std::vector<std::string> FullBackupsIn(const std::string& directory) {
-  std::vector<std::string> backups;
-  for (const std::filesystem::path& path : PathsIn(directory)) {
-    absl::Time time;
-    const bool has_time = absl::ParseTime(kBackupNameFormat, path.filename().string(), &time, nullptr);
-    if (has_time && IsFullBackup(path)) backups.push_back(path);
-  }
-  absl::c_sort(backups);
+  std::vector<std::string> backups = PathsNamedLikeBackups(directory);
+  std::erase_if(backups, [](const std::string& backup) { return !IsFullBackup(backup); });
   return backups;
 }
 
 absl::StatusOr<std::string> FindFullBackup(const std::string& directory) {
   if (IsFullBackup(directory)) return directory;
   const std::vector<std::string> backups = FullBackupsIn(directory);
-  if (!backups.empty()) return backups.back();
-  return absl::NotFoundError(
-      absl::StrCat(directory, ": has no backup; specify a directory that 'jettyfleet backup --all' has written"));
+  if (backups.empty()) {
+    return absl::NotFoundError(
+        absl::StrCat(directory, ": has no backup; specify a directory that 'jettyfleet backup --all' has written"));
+  }
+  // An older backup lacks later revocations, so only the operator may choose it.
+  const std::string newest = PathsNamedLikeBackups(directory).back();
+  if (newest == backups.back()) return newest;
+  return absl::FailedPreconditionError(absl::StrCat(
+      newest, ": the newest backup lacks ", VersionOf(JournalPathIn(newest)).there ? "settings.tar" : kDatabaseFileName,
+      "; copy it again, or specify an older one, such as ", backups.back()));
 }
 
 std::string NewestCompleteBackupIn(const std::string& directory) {

@@ -5,17 +5,19 @@
 #include <openssl/x509.h>
 #include <zlib.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/status/status.h"
+#include "absl/strings/ascii.h"
+#include "absl/strings/escaping.h"
 #include "absl/strings/match.h"
 #include "common/archive/archive_reader.h"
 #include "common/file.h"
 #include "common/pki/certificate.h"
-#include "common/text.h"
 #include "common/unique_fd.h"
 
 namespace jettyfleet {
@@ -24,6 +26,9 @@ namespace {
 constexpr std::size_t kMaxSearchedBytes = 64 << 20;
 constexpr std::size_t kMaxPemBlockBytes = 16 << 10;
 constexpr absl::string_view kPemBegin = "-----BEGIN ";
+constexpr char kDerSequence = 0x30;
+// PEM is the first layer, and a Kubernetes secret or a bundle adds a second.
+constexpr int kBase64Layers = 2;
 
 // Returns the PEM blocks whose first line contains `label`. Text from after a block may follow it.
 std::vector<std::string> PemBlocks(absl::string_view text, absl::string_view label) {
@@ -35,6 +40,43 @@ std::vector<std::string> PemBlocks(absl::string_view text, absl::string_view lab
     at = next;
   }
   return blocks;
+}
+
+// Returns the Base64 digits of the text without indentation, quotes, escaped line ends and the zeros of UTF-16. The
+// result has digits appended, so that its last real digit is in a complete group.
+std::string Base64DigitsOf(absl::string_view text) {
+  std::string digits;
+  bool is_escaped = false;
+  for (const char c : text) {
+    const bool is_line_end = is_escaped && (c == 'n' || c == 'r');
+    if (!is_line_end && (absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '+' || c == '/')) digits += c;
+    is_escaped = c == '\\';
+  }
+  return digits + "AAA";
+}
+
+// Returns the content of all zlib streams in `bytes`, which is how git stores files, singly or in packs.
+std::string InflateZlibStreams(absl::string_view bytes) {
+  constexpr char kZlibMethod = 0x78;
+  std::string content;
+  std::string piece(64 << 10, '\0');
+  z_stream stream = {};
+  if (inflateInit(&stream) != Z_OK) return content;
+  for (std::size_t at = bytes.find(kZlibMethod); at != absl::string_view::npos && content.size() < kMaxSearchedBytes;) {
+    inflateReset(&stream);
+    stream.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(bytes.data() + at));
+    stream.avail_in = static_cast<uInt>(bytes.size() - at);
+    int code = Z_OK;
+    while (code == Z_OK && content.size() < kMaxSearchedBytes) {
+      stream.next_out = reinterpret_cast<Bytef*>(piece.data());
+      stream.avail_out = static_cast<uInt>(piece.size());
+      code = inflate(&stream, Z_NO_FLUSH);
+      content.append(piece, 0, piece.size() - stream.avail_out);
+    }
+    at = bytes.find(kZlibMethod, at + (code == Z_STREAM_END ? stream.total_in : 1));
+  }
+  inflateEnd(&stream);
+  return content;
 }
 
 // zlib reads a file that is not compressed as it is.
@@ -59,23 +101,40 @@ void CaKeyFinder::AddAuthorities(absl::string_view pem) {
   }
 }
 
-bool CaKeyFinder::IsIn(absl::string_view content) const {
-  const auto* der = reinterpret_cast<const unsigned char*>(content.data());
-  std::vector<KeyPtr> keys;
-  keys.emplace_back(d2i_AutoPrivateKey(nullptr, &der, static_cast<long>(content.size())));
-  // An editor may have saved the key as UTF-16.
-  const std::string text = absl::StrContains(content, kPemBegin) ? std::string(content) : SavedText(content);
-  for (const std::string& block : PemBlocks(text, "PRIVATE KEY")) {
-    if (absl::StatusOr<KeyPtr> key = ParseKey(block); key.ok()) keys.push_back(*std::move(key));
+bool CaKeyFinder::HasDerKey(absl::string_view bytes) const {
+  // Every form of a private key is a sequence whose first element is the version 0 or 1.
+  for (std::size_t at = bytes.find("\x02\x01"); at != absl::string_view::npos; at = bytes.find("\x02\x01", at + 1)) {
+    for (std::size_t header_bytes = 2; header_bytes <= std::min<std::size_t>(4, at); ++header_bytes) {
+      const absl::string_view candidate = bytes.substr(at - header_bytes, kMaxPemBlockBytes);
+      if (candidate.front() != kDerSequence) continue;
+      const auto* der = reinterpret_cast<const unsigned char*>(candidate.data());
+      const KeyPtr key(d2i_AutoPrivateKey(nullptr, &der, static_cast<long>(candidate.size())));
+      const bool is_found = key != nullptr && absl::c_any_of(certificates_, [&key](const std::string& pem) {
+                              const absl::StatusOr<X509Ptr> certificate = ParseCertificate(pem);
+                              return certificate.ok() && X509_check_private_key(certificate->get(), key.get()) == 1;
+                            });
+      ERR_clear_error();
+      if (is_found) return true;
+    }
   }
-  const bool is_found = absl::c_any_of(keys, [this](const KeyPtr& key) {
-    return key != nullptr && absl::c_any_of(certificates_, [&key](const std::string& pem) {
-             const absl::StatusOr<X509Ptr> certificate = ParseCertificate(pem);
-             return certificate.ok() && X509_check_private_key(certificate->get(), key.get()) == 1;
-           });
-  });
-  ERR_clear_error();
-  return is_found;
+  return false;
+}
+
+bool CaKeyFinder::HasKey(absl::string_view bytes, int base64_layers) const {
+  if (HasDerKey(bytes)) return true;
+  if (base64_layers == 0) return false;
+  const std::string digits = Base64DigitsOf(bytes);
+  // The text before the key decides where its groups of four digits begin.
+  for (std::size_t start = 0; start < 4 && start < digits.size(); ++start) {
+    const absl::string_view groups = absl::string_view(digits).substr(start, (digits.size() - start) / 4 * 4);
+    std::string decoded;
+    if (absl::Base64Unescape(groups, &decoded) && HasKey(decoded, base64_layers - 1)) return true;
+  }
+  return false;
+}
+
+bool CaKeyFinder::IsIn(absl::string_view content) const {
+  return HasKey(content, kBase64Layers) || HasKey(InflateZlibStreams(content), kBase64Layers);
 }
 
 bool CaKeyFinder::IsInArchive(int fd) const {

@@ -14,11 +14,13 @@ class CaKeyFinder {
   // Adds every certificate of a `ca.pem`.
   void AddAuthorities(absl::string_view pem);
 
-  // Returns true if the file holds the unencrypted key of one of them: as PEM or DER, among other text, compressed with
-  // gzip, or in a tar or zip. Of a large file, only the beginning is searched.
+  // Returns true if the file holds the unencrypted key of one of them anywhere: as DER or in Base64, compressed with
+  // gzip or by git, or in a tar or zip. Of a large file, only the beginning is searched.
   bool IsInFile(const std::string& path) const;
 
  private:
+  bool HasDerKey(absl::string_view bytes) const;
+  bool HasKey(absl::string_view bytes, int base64_layers) const;
   bool IsIn(absl::string_view content) const;
   bool IsInArchive(int fd) const;
 

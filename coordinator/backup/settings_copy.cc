@@ -6,6 +6,7 @@
 
 #include <cerrno>
 #include <cstddef>
+#include <cstdint>
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
@@ -49,12 +50,17 @@ void ListSettings(const std::filesystem::path& path, const std::vector<std::stri
     if (errno != ENOENT) lacks(std::strerror(errno));
     return;
   }
+  // Emacs marks a file that is being edited with such a link, which leads nowhere.
+  if (S_ISLNK(about.st_mode) && path.filename().string().starts_with(".#")) return;
   const bool is_foreign_link = S_ISLNK(about.st_mode) && about.st_uid != geteuid();
-  if (is_foreign_link || stat(path.c_str(), &about) != 0 || depth > kMaxSettingsDepth) {
+  if (is_foreign_link || stat(path.c_str(), &about) != 0) {
     // The key may be kept on a disk that is attached only when it is needed.
     if (path.filename() == "ca-key.pem") return;
-    return lacks("this link is not root's, leads nowhere or forms a loop; correct or remove it");
+    return lacks(is_foreign_link
+                     ? "this link belongs to another user than root; run 'chown -h root' on it, or remove it"
+                     : "this link leads nowhere; correct or remove it");
   }
+  if (depth > kMaxSettingsDepth) return lacks("this path is too deep, or a link in it forms a loop; remove that link");
   if (!S_ISREG(about.st_mode) && !S_ISDIR(about.st_mode)) return;
   if (access(path.c_str(), R_OK) != 0) return lacks(std::strerror(errno));
   if (!found->paths.insert(path).second || !S_ISDIR(about.st_mode)) return;
@@ -74,6 +80,20 @@ void LeaveOutCaKeys(SavedSettings* found) {
     if (is_own_file || finder.IsInFile(path)) found->files_with_ca_key.push_back(path);
   }
   for (const std::string& path : found->files_with_ca_key) found->paths.erase(path);
+}
+
+// GNU tar reports no error if an archive was cut off between two of its members.
+absl::Status CheckTarHasItsEnd(const std::string& tar) {
+  constexpr uint64_t kEndBytes = 1024;
+  uint64_t size = 0;
+  const absl::StatusOr<UniqueFd> file = OpenRegularFile(tar, &size);
+  if (!file.ok()) return file.status();
+  std::string end(kEndBytes, 'x');
+  if (size >= kEndBytes && pread(file->get(), end.data(), kEndBytes, static_cast<off_t>(size - kEndBytes)) < 0) {
+    return absl::ErrnoToStatus(errno, tar);
+  }
+  if (end == std::string(kEndBytes, '\0')) return absl::OkStatus();
+  return absl::DataLossError(absl::StrCat(tar, ": its end is missing; copy it again, or specify an older backup"));
 }
 
 bool HasOnlyComments(const std::string& path) {
@@ -106,6 +126,7 @@ absl::StatusOr<SavedSettings> SaveSettings(const std::vector<std::string>& paths
 }
 
 absl::Status RestoreSettings(const std::string& tar, const std::string& config, std::ostream& out) {
+  if (absl::Status complete = CheckTarHasItsEnd(tar); !complete.ok()) return complete;
   std::vector<std::string> argv = {"tar", "--force-local", "--file=" + tar, "--directory=/", "--dereference"};
   argv.emplace_back("--compare");
   const CommandOutput compared = RunCommand(argv, kTarTimeout);

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Makes and restores full backups with the real programs. The test runs in namespaces of its own, in which it is root
 and has its own /etc. SEED=N damages the coordinator's files in other places."""
+import base64
 import ctypes
 import errno
 import hashlib
@@ -19,6 +20,7 @@ import tempfile
 import time
 import unittest
 import zipfile
+import zlib
 
 from fleet import CLIENT, CLUSTER, COORDINATOR, JOURNAL, free_port
 
@@ -237,10 +239,20 @@ class BackupTest(unittest.TestCase):
                 spare.add(ETC / "authority")
         with zipfile.ZipFile(ETC / "spare.zip", "w", zipfile.ZIP_DEFLATED) as spare:
             spare.writestr("key", key)
+        der = base64.b64decode(b"".join(key.splitlines()[1:-1]))
+        copies = {"vars.yml": b"ca_key: |\n" + b"".join(b"  " + line for line in key.splitlines(True)),
+                  "vars.json": json.dumps({"key": key.decode()}).encode(),
+                  "secret.yaml": b"data:\n  key: " + base64.b64encode(key) + b"\n  other: eA==\n",
+                  "utf-16.txt": key.decode().encode("utf-16"),
+                  "keystore": b"header" + der + b"trailer",
+                  "objects.pack": b"PACK" + zlib.compress(b"text") + b"\x35" + zlib.compress(b"blob 241\0" + key)}
+        for name, content in copies.items():
+            (ETC / name).write_bytes(content)
         (ETC / "authority/README").write_text("The key is in the safe.")
+        (ETC / "other-key.txt").write_bytes(base64.b64encode((ETC / "coordinator/key.pem").read_bytes()))
         left_out = json.loads(self.back_up("-o", "json").stdout)["filesWithCaKey"]
-        names = ("authority/ca-key.pem", "old.txt", "spare.tar.gz", "spare.tar.xz", "spare.zip")
-        self.assertEqual(left_out, [str(ETC / name) for name in names])
+        names = ("authority/ca-key.pem", "old.txt", "spare.tar.gz", "spare.tar.xz", "spare.zip", *copies)
+        self.assertEqual(left_out, sorted(str(ETC / name) for name in names))
         files = {str(file) for file in ETC.rglob("*")}
         self.restore_on_empty_host()
         self.assertEqual({str(file) for file in ETC.rglob("*")}, files - set(left_out))

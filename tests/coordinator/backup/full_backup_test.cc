@@ -109,6 +109,32 @@ TEST_F(FullBackupTest, LinkedSettingsAreSavedThemselves) {
   EXPECT_EQ(Content(etc_ + "/access.yaml"), "saved");
 }
 
+TEST_F(FullBackupTest, TheLockOfAnEditorIsNoMissingFile) {
+  std::filesystem::create_symlink("root@host.1234", etc_ + "/.#notify.conf");
+  EXPECT_EQ(MakeBackup(), "");
+}
+
+TEST_F(FullBackupTest, SettingsThatWereCutOffAnywhereAreRefused) {
+  ASSERT_EQ(MakeBackup(), "");
+  std::filesystem::remove_all(etc_);
+  const std::string tar = SettingsPathIn(Newest());
+  for (int blocks = static_cast<int>(Content(tar).find_last_not_of('\0') / 512); blocks >= 0; --blocks) {
+    std::filesystem::resize_file(tar, blocks * 512);
+    EXPECT_THAT(RestoreFiles().message(), HasSubstr("its end is missing")) << blocks;
+  }
+  EXPECT_FALSE(std::filesystem::exists(etc_));
+}
+
+TEST_F(FullBackupTest, ANewestBackupThatWasCopiedInPartIsNotPassedOver) {
+  ASSERT_EQ(MakeBackup(), "");
+  const std::string older = Newest();
+  ASSERT_EQ(MakeBackup(), "");
+  std::filesystem::remove(SettingsPathIn(Newest()));
+  EXPECT_THAT(FindFullBackup(backups_).status().message(),
+              testing::AllOf(HasSubstr("lacks settings.tar"), HasSubstr(older)));
+  EXPECT_EQ(*FindFullBackup(older), older);
+}
+
 TEST_F(FullBackupTest, ArchivesAreAddedToThoseThatWerePushedSince) {
   Push(state_, "1");
   ASSERT_EQ(MakeBackup(), "");
