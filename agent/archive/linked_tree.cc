@@ -29,7 +29,6 @@
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/digest/tree_digest.h"
 #include "common/archive/release_kind.h"
-#include "common/archive/tree_paths.h"
 #include "common/sha256.h"
 
 namespace jettyfleet {
@@ -80,14 +79,11 @@ bool IsKnownToBeMissing(const std::string& path) {
   return !std::filesystem::exists(path, error) && !error;
 }
 
-// Adds the links of `other` that lead to their own path in the tree at `deployed`, unless they conflict with `wanted`.
-void AddLinksToOwnData(const SurveyedTree& other, const std::string& deployed, TreeLinks* wanted) {
-  for (const auto& link : LinksToSamePath(other.real_path, SiteLinksOf(other), deployed)) {
-    const bool conflicts = absl::c_any_of(*wanted, [&link](const auto& present) {
-      return IsAtOrBelow(present.first, link.first) || IsAtOrBelow(link.first, present.first);
-    });
-    if (!conflicts && !IsKnownToBeMissing(JoinTreePath(deployed, link.first))) wanted->insert(link);
-  }
+// Returns the site's links in `other` that lead to data at their own path in the tree at `deployed`.
+TreeLinks LinksToDataIn(const std::string& deployed, const SurveyedTree& other) {
+  TreeLinks links = LinksToSamePath(other.real_path, SiteLinksOf(other), deployed);
+  std::erase_if(links, [&](const auto& link) { return IsKnownToBeMissing(JoinTreePath(deployed, link.first)); });
+  return links;
 }
 
 class LinkedTree final : public LinkedRelease {
@@ -285,6 +281,8 @@ class LinkedTree final : public LinkedRelease {
       if (!surveyed.ok()) return surveyed.status();
       if (is_guessed) MarkFilesOpenForWriting(&*surveyed);
       deployed_tree_ = *std::move(surveyed);
+      const std::optional<SurveyedTree> previous = ListPreviousTree(limits);
+      links_of_previous_tree_ = previous.has_value() ? LinksToDataIn(real_path, *previous) : TreeLinks();
     }
     // Only a rollback gets here with a destination that does not exist, and it keeps what the tree has at that path.
     TreeLinks described = rules_.links;
@@ -292,10 +290,8 @@ class LinkedTree final : public LinkedRelease {
     wanted_links_ = WantedLinks(deployed_tree(), described);
     if (!deployed_.ok()) return absl::OkStatus();
     // If the deployed tree holds the data itself, only the trees that lead to that data have the link.
-    if (next_.has_value()) AddLinksToOwnData(next_->tree, real_path, &wanted_links_);
-    if (const std::optional<SurveyedTree> previous = ListPreviousTree(limits)) {
-      AddLinksToOwnData(*previous, real_path, &wanted_links_);
-    }
+    if (next_.has_value()) wanted_links_ = MergeLinks(wanted_links_, LinksToDataIn(real_path, next_->tree));
+    wanted_links_ = MergeLinks(wanted_links_, links_of_previous_tree_);
     return absl::OkStatus();
   }
 
@@ -514,6 +510,8 @@ class LinkedTree final : public LinkedRelease {
   std::optional<RecordedTree> next_;
   std::optional<UnpackedTree> unpacked_;
   std::optional<SurveyedTree> deployed_tree_;
+  // These lead into the deployed tree, and are read together with it.
+  TreeLinks links_of_previous_tree_;
   TreeLinks wanted_links_;
 };
 

@@ -145,15 +145,18 @@ TreeLinks SiteLinksOf(const SurveyedTree& tree) {
   return links;
 }
 
-TreeLinks WantedLinks(const SurveyedTree* deployed, const TreeLinks& described) {
-  TreeLinks wanted = deployed == nullptr ? TreeLinks() : SiteLinksOf(*deployed);
-  for (const auto& link : described) {
-    std::erase_if(wanted, [&link](const auto& other) {
+TreeLinks MergeLinks(const TreeLinks& preferred, TreeLinks others) {
+  for (const auto& link : preferred) {
+    std::erase_if(others, [&link](const auto& other) {
       return IsAtOrBelow(other.first, link.first) || IsAtOrBelow(link.first, other.first);
     });
   }
-  wanted.insert(described.begin(), described.end());
-  return wanted;
+  others.insert(preferred.begin(), preferred.end());
+  return others;
+}
+
+TreeLinks WantedLinks(const SurveyedTree* deployed, const TreeLinks& described) {
+  return MergeLinks(described, deployed == nullptr ? TreeLinks() : SiteLinksOf(*deployed));
 }
 
 TreeLinks ObsoleteLinks(const SurveyedTree* deployed, const SurveyedTree& next, const TreeLinks& wanted) {

@@ -28,6 +28,9 @@ bool LeadsToSiteFiles(const std::string& top, const std::string& path, const std
 // except those to jars, WARs and the system's files in /usr, which are parts of the old program.
 TreeLinks SiteLinksOf(const SurveyedTree& tree);
 
+// Returns the `preferred` links, and those of the `others` that are not at, above or below one of them.
+TreeLinks MergeLinks(const TreeLinks& preferred, TreeLinks others);
+
 // Returns the described links, and the site's links in `deployed` that do not conflict with them. `deployed` may be
 // null.
 TreeLinks WantedLinks(const SurveyedTree* deployed, const TreeLinks& described);

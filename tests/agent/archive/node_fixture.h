@@ -182,13 +182,16 @@ class TestNode {
     const auto is_stopped = [](const std::string&) -> absl::StatusOr<std::string> { return "inactive"; };
     return SwitchArchive(act, is_stopped, SystemClock(), SystemWrite(), places_, [] { return absl::OkStatus(); });
   }
-  // Returns the answer of the last step that was tried.
-  v1::ActionResult RollBack(const std::string& sha256) const {
+  v1::StageArchive StagingOfKept(const std::string& sha256) const {
     v1::StageArchive act = stage_;
     act.set_target(target_);
     act.set_kind(kind_);
     act.set_sha256(sha256);
-    const v1::ActionResult staged = Run(act);
+    return act;
+  }
+  // Returns the answer of the last step that was tried.
+  v1::ActionResult RollBack(const std::string& sha256) const {
+    const v1::ActionResult staged = Run(StagingOfKept(sha256));
     return staged.outcome() == v1::ActionResult::OUTCOME_DONE ? Switch(sha256) : staged;
   }
   // Returns the digest that a rollback would ask for.

@@ -178,11 +178,7 @@ class Scenario : public TestNode {
     return result;
   }
   v1::ActionResult RollBackUnderWatch(const std::string& sha256) {
-    v1::StageArchive act = stage_;
-    act.set_target(target_);
-    act.set_kind(kind_);
-    act.set_sha256(sha256);
-    const v1::ActionResult staged = StageUnderWatch(act);
+    const v1::ActionResult staged = StageUnderWatch(StagingOfKept(sha256));
     return staged.outcome() == v1::ActionResult::OUTCOME_DONE ? Switch(sha256) : staged;
   }
 
