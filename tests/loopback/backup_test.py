@@ -198,11 +198,6 @@ class BackupTest(unittest.TestCase):
                     self.spoil(chance.choice(sorted((ETC if top == "etc" else self.state).glob(pattern))), how, chance)
                     before = self.portrait()
                     done = self.back_up("-o", "json")
-                    if "operator root may not" in done.stderr:
-                        # A damaged access file may still be valid. Any command of a user without rights exits with 3.
-                        self.assertEqual((part, how, done.returncode), ("etc/access.yaml", "damaged", 3))
-                        self.assertEqual(self.client("archive", "list").returncode, 3)
-                        continue
                     codes.add(done.returncode)
                     self.assertIn(done.returncode, (0, 1), done)
                     self.assertEqual(bool(json.loads(done.stdout)["missing"]), done.returncode == 1, done)
