@@ -109,7 +109,7 @@ class BackupDownload {
 struct BackupFailure {
   std::string message;
   ExitCode code = kExitNo;
-  // This is false if the backup was interrupted or had to give way to another, which is no news for `status`.
+  // This is false if the backup was interrupted or another one was running, because `status` need not show that.
   bool is_reported = true;
 };
 
@@ -295,7 +295,7 @@ ExitCode RunRestoreBackup(const Console& console, const std::string& program, co
   if (access(program.c_str(), X_OK) != 0) return FailWithoutCoordinator(console, program);
   std::vector<std::string> arguments = {program};
   if (!state_directory.empty()) arguments.push_back(absl::StrCat("--state=", state_directory));
-  // A file whose name begins with a dash is no option.
+  // The two dashes keep a file name that begins with a dash from being read as an option.
   arguments.insert(arguments.end(), {"restore-backup", "--", file});
   std::vector<char*> argv;
   for (std::string& argument : arguments) argv.push_back(argument.data());

@@ -64,8 +64,8 @@ std::string FleetNameFor(const std::string& cluster) {
   return absl::StrReplaceAll(absl::AsciiStrToLower(cluster), {{"_", "-"}});
 }
 
-// Returns a script that exits with 10 if the host is no node yet. A node is never moved to another cluster, because the
-// new name may be the mistake.
+// Returns a script that exits with 10 if the host is not a node yet. A node is never moved to another cluster, because
+// the new name may be the mistake.
 std::string CheckCluster(const std::string& cluster) {
   return absl::Substitute(
       "c=$$(sed -n 's/^ *cluster *=[^[:alnum:]]*\\([[:alnum:]_.-]*\\).*/\\1/p' /etc/jettyfleet/agent.conf || :); "

@@ -102,7 +102,7 @@ void CaKeyFinder::AddAuthorities(absl::string_view pem) {
 }
 
 bool CaKeyFinder::HasDerKey(absl::string_view bytes) const {
-  // Every form of a private key is a sequence whose first element is the version 0 or 1.
+  // Every form of a private key is a sequence whose first element is its version, an integer of one byte.
   for (std::size_t at = bytes.find("\x02\x01"); at != absl::string_view::npos; at = bytes.find("\x02\x01", at + 1)) {
     for (std::size_t header_bytes = 2; header_bytes <= std::min<std::size_t>(4, at); ++header_bytes) {
       const absl::string_view candidate = bytes.substr(at - header_bytes, kMaxPemBlockBytes);
