@@ -671,6 +671,9 @@ class CommandLine {
         RunRolloutRollback, DefaultRollout::kDeploymentInEffect);
     back->add_flag("--force", given_.force,
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
+    back->add_flag(
+        "--skip-smoke-test", given_.skip_smoke_test,
+        "Return the nodes to service without a smoke test; use it if the previous release cannot pass the test");
     AddWhy(back, false);
     AddDetach(back);
   }

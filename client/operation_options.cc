@@ -100,7 +100,7 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
                     [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
   AddDurationOption(start, "--gate-deadline",
                     "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout); "
-                    "a longer time also applies to audits",
+                    "a longer time also applies to audits. A rollout that is under way waits 2m by default",
                     [spec](absl::Duration value) { *spec->mutable_gate_deadline() = ToProto(value); });
   AddDurationOption(start, "--change-timeout",
                     "Maximum time for one change to the cluster, 30s to 3m (default 30s, longer if the DC is slow)",
@@ -307,15 +307,17 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
                     "release has been seen to work, and 2m with alerts.stop_on)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
   AddDurationOption(command, "--start-deadline",
-                    "How long a new release may take until it first answers, as when it migrates a database; the "
+                    "How long an application may give no answer, or its own 503, after its change, as when it migrates "
+                    "a database; the "
                     "rollout then pauses and leaves it running (default 10m)",
                     [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(command, "--on-failure",
                   "What to do if the rollout fails. rollback: roll back all changed nodes "
-                  "(default); pause: keep the changes until `rollout resume` or `rollout rollback`; stop: keep the "
-                  "changes and end the rollout (default with --task)",
+                  "(default if an updated node has failed); pause: keep the changes until `rollout resume` or `rollout "
+                  "rollback` (default for any other cause); stop: keep the "
+                  "changes and end the rollout (default if a task has failed)",
                   ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
   const Choices<v1::SmokeTestMode> modes = {
       {"no-trial", v1::SMOKE_TEST_MODE_NO_TRIAL}, {"off", v1::SMOKE_TEST_MODE_OFF}, {"on", v1::SMOKE_TEST_MODE_ON}};

@@ -200,12 +200,17 @@ ExitCode RunRolloutStart(Session& session, const Arguments& arguments) {
 
 ExitCode RunRolloutRollback(Session& session, const Arguments& arguments) {
   if (IsThroughFleet(arguments.id)) {
+    if (arguments.skip_smoke_test) {
+      return FailUsage(session.console(),
+                       "--skip-smoke-test does not work for waves; roll back each cluster's rollout");
+    }
     auto request = RequestOf<v1::RollBackFleetRequest>(arguments);
     request.set_force(arguments.force);
     return StartAtOnce(session, &WaveStub::RollBackFleet, request, arguments);
   }
   auto request = RequestOf<v1::RollbackRolloutRequest>(arguments);
   request.set_force(arguments.force);
+  request.set_skip_smoke_test(arguments.skip_smoke_test);
   InterruptWatch interrupts;
   return session.Start(&FleetStub::RollbackRollout, request, kUsual, kLookAtList, [&](const auto& response) {
     if (!session.json()) session.console().out << RenderRollbackStart(response) << std::flush;

@@ -99,7 +99,15 @@ ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std:
   v1::OperationReport last;
   if (const auto left = FollowOperation(session, interrupts, {cluster, id}, &output, &last)) return *left;
   output.Finish(last);
-  return ExitCodeOf(last.state());
+  if (last.consequence().next() != v1::Consequence::NEXT_RETRY) return ExitCodeOf(last.state());
+
+  // The coordinator resumes a deployment by itself after a site problem, and the result is that of its next part.
+  const auto request = RequestOf<v1::GetOperationRequest>({.cluster = cluster, .id = id});
+  if (const grpc::Status read = session.Call(&FleetStub::GetOperation, request, &last); !read.ok())
+    return session.Fail(read);
+  if (last.continued_as().empty()) return ExitCodeOf(last.state());
+  const ExitCode code = WatchOperation(session, interrupts, cluster, last.continued_as());
+  return code == kExitRefused ? kExitNo : code;
 }
 
 ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id) {

@@ -44,6 +44,11 @@ absl::Status WriteJunitFile(const std::string& path, const std::string& text) {
   return file ? absl::OkStatus() : absl::UnavailableError(absl::StrCat("--junit ", path, ": ", std::strerror(errno)));
 }
 
+// A further try of a rollback may be refused after the one before it has changed nodes.
+bool HasChangedNothing(const v1::OperationReport& report) {
+  return report.state() == v1::OPERATION_STATE_REFUSED && !report.spec().rollout().has_retries();
+}
+
 v1::NextStep StepAtCanaryPause(const std::string& cluster) {
   v1::NextStep step;
   step.set_command(absl::StrCat("jettyfleet deploy --continue ", cluster));
@@ -168,7 +173,17 @@ std::optional<ExitCode> DeploymentRun::ShowRollbackOf(const std::string& id, v1:
 ExitCode DeploymentRun::Follow(const std::string& id, const v1::DurationEstimate& estimate) {
   if (const auto left = Show(id, estimate, &report_)) return *left;
   if (!HasEnded(report_.state())) return Finish(v1::DeployResult::OUTCOME_PAUSED, kExitYes);
-  if (report_.state() == v1::OPERATION_STATE_REFUSED) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
+  if (HasChangedNothing(report_)) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
+  if (report_.consequence().next() == v1::Consequence::NEXT_RETRY) {
+    v1::OperationReport ended;
+    const auto always = [](const v1::OperationReport&) { return true; };
+    if (const ExitCode read = Await(id, absl::ZeroDuration(), always, &ended); read != kExitYes) return read;
+    if (!ended.continued_as().empty()) {
+      // This part has changed a node, whatever becomes of the next one.
+      const ExitCode code = Follow(ended.continued_as());
+      return code == kExitRefused ? kExitNo : code;
+    }
+  }
   const bool goes_back = report_.spec().rollout().goes_back();
   if (report_.state() == v1::OPERATION_STATE_PASSED)
     return Finish(goes_back ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_DEPLOYED, kExitYes);
@@ -185,10 +200,10 @@ ExitCode DeploymentRun::Follow(const std::string& id, const v1::DurationEstimate
 
 ExitCode DeploymentRun::FollowRollbackOf(const std::string& id) {
   if (const auto left = ShowRollbackOf(id, &report_)) return *left;
-  if (report_.state() == v1::OPERATION_STATE_REFUSED) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
+  if (HasChangedNothing(report_)) return Finish(v1::DeployResult::OUTCOME_REFUSED, kExitRefused);
   const bool has_passed = report_.state() == v1::OPERATION_STATE_PASSED;
   return Finish(has_passed ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_FAILED,
-                ExitCodeOf(report_.state()));
+                report_.state() == v1::OPERATION_STATE_REFUSED ? kExitNo : ExitCodeOf(report_.state()));
 }
 
 ExitCode DeploymentRun::Refuse(const grpc::Status& status) {

@@ -135,6 +135,7 @@ ExitCode AbortDeployment(DeploymentRun& run, const std::string& id, const std::s
 ExitCode Undo(DeploymentRun& run, const Arguments& arguments, const std::string& id, bool was_aborted) {
   auto request = RequestOf<v1::RollbackRolloutRequest>({.id = id, .why = arguments.why});
   request.set_force(arguments.force);
+  request.set_skip_smoke_test(arguments.skip_smoke_test);
   v1::RollbackRolloutResponse response;
   const grpc::Status status =
       run.Retry(kMayBeAway, [&] { return run.session().Call(&FleetStub::RollbackRollout, request, &response); });
@@ -165,7 +166,7 @@ ExitCode DeployEarlier(DeploymentRun& run, const Arguments& arguments, const v1:
   // The release that runs now may be the cause of an alert, and may fail the trial of the smoke test.
   spec->set_despite_alerts(true);
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
-  rollout->set_smoke_test(v1::SMOKE_TEST_MODE_NO_TRIAL);
+  rollout->set_smoke_test(arguments.skip_smoke_test ? v1::SMOKE_TEST_MODE_OFF : v1::SMOKE_TEST_MODE_NO_TRIAL);
   rollout->set_name(target.name());
   rollout->set_version(target.version());
   rollout->set_without_canaries(true);

@@ -31,8 +31,11 @@ Milestones MilestonesOf(const v1::OperationReport& report, const v1::NodeReport&
   return reached;
 }
 
-const char* ProblemWord(const v1::OperationReport& report) {
-  return report.code() == v1::RESULT_CODE_ABORTED_BY_OPERATOR ? "aborted" : "FAILED";
+// Only a node that has failed itself is called so. An older coordinator does not say which that is.
+const char* ProblemWord(const v1::OperationReport& report, const v1::NodeReport& node) {
+  if (report.code() == v1::RESULT_CODE_ABORTED_BY_OPERATOR) return "aborted";
+  const bool has_failed = absl::c_linear_search(report.consequence().failed_nodes(), node.node());
+  return has_failed || !report.has_consequence() ? "FAILED" : "interrupted";
 }
 
 // Returns what the node is doing now, or "" if its turn is over.
@@ -52,7 +55,7 @@ Cell ProgressCell(const v1::OperationReport& report, const v1::NodeReport& node)
   Milestones words = MilestonesOf(report, node);
   const bool serves = !words.empty() && words.back() == "serving";
   if (const std::string activity = ActivityOf(report, node); !activity.empty()) words.push_back(activity);
-  if (!node.problem().empty()) words.emplace_back(ProblemWord(report));
+  if (!node.problem().empty()) words.emplace_back(ProblemWord(report, node));
   if (words.empty()) words.emplace_back("unchanged");
   Tone tone = node.has_began_at() ? Tone::kPlain : Tone::kFaint;
   if (serves) tone = Tone::kGood;
@@ -85,6 +88,11 @@ std::string RequestsText(const v1::OperationReport& report) {
                     Count(report.traffic().requests(), "test request"), " failed");
   }
   return text;
+}
+
+bool BelongsInSummary(v1::RemarkCode code) {
+  return code == v1::REMARK_CODE_NODE_FILES || code == v1::REMARK_CODE_CHANGE_ELSEWHERE ||
+         code == v1::REMARK_CODE_NOT_BLAMED;
 }
 
 Cell OutcomeCell(v1::DeployResult::Outcome outcome) {
@@ -162,7 +170,7 @@ std::string RenderDeployChanges(const v1::OperationReport& before, const v1::Ope
     const Milestones known = MilestonesOf(before, was);
     Milestones news = MilestonesOf(report, node);
     std::erase_if(news, [&known](const std::string& milestone) { return absl::c_linear_search(known, milestone); });
-    if (!node.problem().empty() && was.problem().empty()) news.emplace_back(ProblemWord(report));
+    if (!node.problem().empty() && was.problem().empty()) news.emplace_back(ProblemWord(report, node));
     if (news.empty()) continue;
     absl::StrAppend(&text, ProgressPrefix(report, now), Harmless(node.node()), ": ", absl::StrJoin(news, ", "), "\n");
   }
@@ -176,7 +184,7 @@ std::string RenderDeploySummary(const v1::OperationReport& report, absl::Time no
   if (!HasEnded(report.state())) return text;
   if (!report.reason().empty()) absl::StrAppend(&text, kIndent, Harmless(report.reason()), "\n");
   for (const v1::Remark& remark : report.coded_remarks()) {
-    if (remark.code() == v1::REMARK_CODE_NODE_FILES) absl::StrAppend(&text, kIndent, Harmless(remark.text()), "\n");
+    if (BelongsInSummary(remark.code())) absl::StrAppend(&text, kIndent, Harmless(remark.text()), "\n");
   }
   if (report.state() == v1::OPERATION_STATE_PASSED) return text;
   if (const std::string rule = RuleText(report); !rule.empty()) absl::StrAppend(&text, kIndent, "rule: ", rule, "\n");

@@ -59,6 +59,8 @@ struct SiteDisturbance {
   absl::Time since;
   absl::Time until;
   std::string symptom;
+  // Most nodes in rotation have failed their health check in that period.
+  bool has_failed_health_checks = false;
 };
 
 // Holds the failures that an operation has caused by taking nodes out, as opposed to those of nodes in rotation.

@@ -61,7 +61,7 @@ class [[nodiscard]] StepResult {
   static StepResult EndNode(v1::NodeReport report);
   static StepResult LeaseLost() { return {State::kLeaseLost, "", ""}; }
 
-  // Until, WithProgress and WithNode add details to a waiting result. The details of any other result are ignored.
+  // Until, WithProgress and WithNode add details to a waiting result. WithNode also names the node of a failure.
 
   // Says that the step will have finished or failed by `deadline`. The earliest of several deadlines counts.
   StepResult Until(absl::Time deadline) &&;

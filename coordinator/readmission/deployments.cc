@@ -1,14 +1,19 @@
 #include "coordinator/readmission/deployments.h"
 
+#include <optional>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/quarantine.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/continuation.h"
+#include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -39,6 +44,7 @@ void RecordRollback(const Operation& rollback, v1::ClusterHolds* record) {
   if (rollback.end.has_value()) *summary->mutable_ended_at() = ToProto(rollback.ended_at);
   summary->set_reason(rollback.end.value_or(v1::OperationEnded()).reason());
   summary->set_code(rollback.end.value_or(v1::OperationEnded()).code());
+  *summary->mutable_failed_nodes() = ConsequenceOf(rollback).failed_nodes();
 }
 
 // A release that jettyfleet did not deploy may have no version, but the nodes have reported its digest.
@@ -61,23 +67,63 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
   *deployment->mutable_ended_at() = ToProto(operation.ended_at);
   deployment->set_reason(operation.end->reason());
   if (deployment->versions().before().empty()) NameReplacedByDigest(operation, deployment->mutable_versions());
-  const bool is_blamed = state == v1::OPERATION_STATE_FAILED && !IsStopInconclusive(operation);
-  deployment->set_has_failed(state != v1::OPERATION_STATE_PASSED && (deployment->has_failed() || is_blamed));
-  deployment->set_has_failed_smoke_test(operation.stop.has_value() &&
+  const v1::Blame blame = ConsequenceOf(operation).blame();
+  deployment->set_has_failed(state != v1::OPERATION_STATE_PASSED &&
+                             (deployment->has_failed() || blame == v1::BLAME_CHANGE));
+  deployment->set_has_failed_smoke_test(blame == v1::BLAME_CHANGE &&
                                         operation.stop->cause() == v1::StopRequested::CAUSE_SMOKE_TEST);
   deployment->set_can_resume(ContinuationOf(operation).ok());
   if (RollbackOf(operation).ok() && !operation.spec.rollout().cannot_go_back()) deployment->set_can_roll_back(true);
 }
 
-// Returns true if the resource's unit runs on some node, and has not answered its health check there.
+// Returns true if the resource's unit runs on some node, and has not answered there yet, or says that it is not ready.
 bool IsAnyInstanceStarting(const ClusterView& view, const std::string& name) {
   const v1::ResourceDescription* const resource = FindResource(view, name);
   return resource != nullptr && absl::c_any_of(view.nodes, [resource](const auto& node) {
            const HostView& host = node.second;
            const v1::HttpFact* const http = HttpOf(host, *resource);
            return UnitOf(host, *resource) != nullptr && UnitActive(host, *resource) != v1::ANSWER_NO &&
-                  (http == nullptr || http->status() == 0);
+                  (http == nullptr || http->status() == 0 || (http->status() == 503 && !http->is_servers_error_page()));
          });
+}
+
+v1::NextStep StepToDeploy(const ClusterView& view, const v1::Deployment& deployment, bool needs_fix,
+                          std::string effect) {
+  std::string command = absl::StrCat("jettyfleet rollout start ", view.cluster);
+  for (const v1::RolloutPart& part : deployment.parts()) {
+    absl::StrAppend(&command, " --archive ", part.name(), ":", needs_fix ? "VERSION" : part.version());
+  }
+  return MakeStep(std::move(command), needs_fix ? "deploys a corrected version" : std::move(effect));
+}
+
+bool DoesAnyNodeServe(const v1::Deployment& deployment, const ClusterView& view) {
+  const HostView* const dc = DcView(view);
+  const v1::ResourceDescription* const resource = FindResource(view, deployment.resource());
+  if (dc == nullptr || resource == nullptr) return false;
+  for (const std::string& node : CountPeers(view, *resource, {}).serving) {
+    for (const v1::RolloutPart& part : deployment.parts()) {
+      const v1::ReleaseRuleFact* const rule =
+          FindReleaseRule(*dc, MarkOf(view.description, resource->name(), part.target()));
+      if (rule != nullptr && ReleaseOfNode(*rule, node) == part.sha256()) return true;
+    }
+  }
+  return false;
+}
+
+// Returns the advice while a node is in quarantine that has failed in the deployment's rollback, and otherwise nullopt.
+// Repeating that rollback would only break further nodes.
+std::optional<v1::NextStep> StepAfterFailedRollback(const ClusterView& view, const v1::Deployment& deployment) {
+  for (const v1::QuarantinedNode& quarantine : view.quarantined) {
+    if (!absl::c_linear_search(deployment.rollback().failed_nodes(), quarantine.node())) continue;
+    if (quarantine.resource() != deployment.resource() || !HasFailed(quarantine)) continue;
+    if (DoesAnyNodeServe(deployment, view)) {
+      return StepToDeploy(view, deployment, deployment.has_failed(),
+                          "installs the release that the serving nodes have");
+    }
+    return MakeStep(absl::StrCat("jettyfleet node back ", quarantine.node(), " --cluster ", view.cluster),
+                    "tests the node again, which has the release of the serving nodes; repair it first");
+  }
+  return std::nullopt;
 }
 
 bool HasEndedAfter(const Operation& rollout, const v1::Deployment& deployment) {
@@ -213,6 +259,7 @@ v1::NextStep MakeStep(std::string command, std::string effect) {
 
 v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& deployment, bool has_failed_node) {
   if (IsUnderWay(deployment.state()) || IsUnderWay(deployment.rollback().state())) return {};
+  if (std::optional<v1::NextStep> step = StepAfterFailedRollback(view, deployment)) return *std::move(step);
   const std::string& id = deployment.operation_id();
   const bool is_inconclusive =
       deployment.state() == v1::OPERATION_STATE_FAILED && !deployment.has_failed() && !deployment.has_rollback();
@@ -228,12 +275,7 @@ v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& 
   if (deployment.can_resume() && !has_failed_node) {
     return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
   }
-  const bool needs_fix = has_failed_node || deployment.has_failed();
-  std::string command = absl::StrCat("jettyfleet rollout start ", view.cluster);
-  for (const v1::RolloutPart& part : deployment.parts()) {
-    absl::StrAppend(&command, " --archive ", part.name(), ":", needs_fix ? "VERSION" : part.version());
-  }
-  return MakeStep(std::move(command), needs_fix ? "deploys a corrected version" : "updates the remaining nodes");
+  return StepToDeploy(view, deployment, has_failed_node || deployment.has_failed(), "updates the remaining nodes");
 }
 
 }  // namespace jettyfleet

@@ -2,10 +2,12 @@
 
 #include "absl/algorithm/container.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/quarantine.h"
 #include "coordinator/readmission/deployments.h"
 #include "coordinator/readmission/held_back.h"
 #include "coordinator/readmission/installations.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/kept_out.h"
@@ -36,6 +38,7 @@ bool HasLastAsked(bool to_return, const std::vector<ServerRef>& servers, const O
 // Makes the operation's release the one that the hold is about.
 void SetRelease(const Operation& operation, const ClusterView& view, v1::NodeHold* hold) {
   hold->clear_release();
+  hold->set_is_earlier_release(operation.policy.release == Policy::Release::kPrevious);
   for (v1::RolloutPart& part : PartsOf(operation.spec.rollout())) {
     part.set_sha256(ContentFor(operation.spec, hold->node(), part.target()));
     *hold->add_release() = std::move(part);
@@ -65,22 +68,16 @@ v1::NodeHold* RecordVerdict(const Operation& operation, const v1::QuarantinedNod
   return hold;
 }
 
-// Returns true if an ended operation has left the node in rotation only because too few others served, or because no
-// load balancer could keep clients away.
-bool ShouldHaveStayedOut(const Operation& operation, const NodeVisit& run, const v1::QuarantinedNode& verdict,
-                         const ClusterView& view) {
-  if (SmokeStateOf(operation, view.description, run.node, verdict.resource()) == SmokeState::kFailed) return true;
-  if (!verdict.has_new_release() || IsStopInconclusive(operation)) return false;
-  if (!absl::c_linear_search(NodesToWithdraw(operation), &run)) return false;
-  // No more nodes stay out than the operation was allowed to take out.
-  const auto is_of_another_group = [&](const NodeVisit& other) {
-    return other.Group() != run.Group() && IsKeptOut(operation, other.node);
-  };
-  if (absl::c_any_of(operation.visits, is_of_another_group)) return false;
+// Returns true if the node has clients although it must not: too few others serve, or no load balancer can keep them
+// away.
+bool ServesOnlyForLackOfOthers(const Operation& operation, const v1::QuarantinedNode& verdict,
+                               const ClusterView& view) {
+  if (HasFailed(verdict)) return true;
+  const NodeRun& run = *FindBy(operation.visits, &NodeRun::node, verdict.node());
   const HostView* const host = ConnectedNode(view, run.node);
-  if (host != nullptr && HttpHealthy(*host, *FindResource(view, verdict.resource())) == v1::ANSWER_NO) return true;
-  const auto has_old_release = [&operation](const std::string& node) { return !MayHaveChanged(operation, node); };
-  return IsReleaseSuspect(operation) && absl::c_any_of(operation.instance_nodes, has_old_release);
+  return operation.policy.changes_nodes && IsChanged(operation, run.node) &&
+         !run.HasReached(v1::NODE_STEP_HTTP_READY) && host != nullptr &&
+         HttpHealthy(*host, *FindResource(view, verdict.resource())) == v1::ANSWER_NO;
 }
 
 void HoldNodeOfStoppedOperation(const Operation& operation, const NodeVisit& run, const ClusterView& view,
@@ -93,10 +90,10 @@ void HoldNodeOfStoppedOperation(const Operation& operation, const NodeVisit& run
     const v1::NodeHold* const known = FindHold(run.node, resource, state);
     if (known != nullptr && known->decided_by() == operation.id) continue;
     const std::vector<ServerRef> servers = ServersFor(view, resource, run.node);
-    const v1::QuarantinedNode verdict = QuarantineAfter(operation, view.description, run.node, resource);
+    const v1::QuarantinedNode verdict = DescribeHold(operation, view.description, run.node, resource);
     if (may_stay_out && HasLastAsked(/*to_return=*/false, servers, operation)) {
       RecordVerdict(operation, verdict, view, state)->clear_is_last_resort();
-    } else if (has_ended && ShouldHaveStayedOut(operation, run, verdict, view)) {
+    } else if (has_ended && ServesOnlyForLackOfOthers(operation, verdict, view)) {
       // The node has clients, and keeps them until enough of its peers serve.
       RecordVerdict(operation, verdict, view, state)->set_is_last_resort(!servers.empty());
     }
@@ -124,7 +121,7 @@ void ForgetFailure(const Operation& operation, const ClusterView& view, v1::Node
   hold->clear_output();
   hold->clear_release();
   hold->clear_version();
-  if (operation.policy.runs_smoke_tests()) SetRelease(operation, view, hold);
+  if (operation.policy.changes_nodes) SetRelease(operation, view, hold);
 }
 
 // Returns true if the operation has watched the node with clients, and has gone on.
@@ -150,12 +147,15 @@ bool HasPassedFailedCheck(const Operation& operation, const NodeVisit& run, cons
   const bool was_switched = application.is_own && IsInPlace(operation, run.node);
   // A cleanup returns a node that the operation has not changed without a test.
   const bool was_tested =
-      operation.policy.runs_smoke_tests() && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
+      operation.policy.changes_nodes && (was_switched || run.entered.contains(v1::NODE_STEP_LB_READY));
   switch (hold.cause()) {
     case v1::QUARANTINE_CAUSE_UNTESTED:
       return was_tested || was_switched;
     case v1::QUARANTINE_CAUSE_FAILED_TEST:
       return was_tested && !WasExemptFromTest(operation, view, hold);
+    case v1::QUARANTINE_CAUSE_WORSE:
+      // The operation goes on comparing the node, and holds it again if it is still worse.
+      return was_tested;
     case v1::QUARANTINE_CAUSE_FAILED_RELEASE:
       return was_tested && was_switched && HasPassedBake(operation, run);
     default:
@@ -194,16 +194,20 @@ void FollowOperationOnHeldNode(const Operation& operation, const NodeVisit& run,
   }
 }
 
-// A node that catches up with a release that has failed before is tested before it gets clients.
-void HoldSuspectCatchUp(const Operation& operation, const ClusterView& view, HoldState* state) {
-  for (const std::string& node : operation.spec.rollout().suspect_nodes()) {
+// A catch-up ends before the instance starts, so a hold keeps clients away until the node has passed its tests.
+void HoldNodeThatCatchesUp(const Operation& operation, const ClusterView& view, HoldState* state) {
+  for (const std::string& node : operation.nodes) {
     const v1::NodeHold* const known = FindHold(node, operation.spec.resource(), state);
     const bool is_settled = known != nullptr && !known->has_cleared_at() &&
                             (known->decided_by() == operation.id || known->cause() != v1::QUARANTINE_CAUSE_UNTESTED);
     if (is_settled || !MayHaveChanged(operation, node)) continue;
+    const bool is_suspect = absl::c_linear_search(operation.spec.rollout().suspect_nodes(), node);
+    // An untested hold, such as that of `node back`, does the same already.
+    if (known != nullptr && !is_suspect && (!known->has_cleared_at() || known->decided_by() == operation.id)) continue;
     v1::NodeHold* const hold = ReplaceHold(node, operation.spec.resource(), operation.id, state);
     hold->set_decided_by(operation.id);
-    SetRelease(operation, view, hold);
+    // Only a release that has failed before is tested like a new one.
+    if (is_suspect) SetRelease(operation, view, hold);
   }
 }
 
@@ -220,7 +224,7 @@ void ApplyOperation(const Operation& operation, const ClusterView& view, absl::T
     }
     if (operation.is_stopped()) HoldNodeOfStoppedOperation(operation, run, view, state);
   }
-  if (operation.spec.rollout().catches_up()) HoldSuspectCatchUp(operation, view, state);
+  if (operation.spec.rollout().catches_up()) HoldNodeThatCatchesUp(operation, view, state);
 
   if (operation.end.has_value()) {
     state->record.set_last_operation_id(operation.id);
@@ -242,7 +246,7 @@ void AdoptLease(const Operation& ended, const ServerRef& server, const ClusterVi
   const auto node = view.nodes.find(server.node);
   const bool is_after_task = node != view.nodes.end() && node->second.report.maintenance().operation_id() == ended.id;
   if (!is_after_task && !IsKeptOut(ended, server.node)) return;
-  RecordVerdict(ended, QuarantineAfter(ended, view.description, server.node, server.resource->name()), view, state);
+  RecordVerdict(ended, DescribeHold(ended, view.description, server.node, server.resource->name()), view, state);
 }
 
 }  // namespace jettyfleet

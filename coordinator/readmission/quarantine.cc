@@ -9,6 +9,7 @@
 #include "coordinator/fleet/serving.h"
 #include "coordinator/readmission/address_bans.h"
 #include "coordinator/readmission/held_servers.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 
 namespace jettyfleet {
 namespace {
@@ -59,10 +60,23 @@ std::size_t PeersNeeded(const v1::ResourceDescription& resource, HoldContext* co
   return std::max<std::size_t>(1, std::min<std::size_t>(resource.min_serving(), possible.size()));
 }
 
+// Returns true if enough other nodes serve for a last resort to leave. A node that has failed with clients still serves
+// most of them, so it never leaves fewer than `min_serving`, of which some may be last resorts too.
+bool CanDoWithout(const v1::NodeHold& hold, const v1::ResourceDescription& resource, HoldContext* context) {
+  const std::size_t good_nodes = PeersOfHeldNode(hold, resource, context).serving.size();
+  if (!HasFailedWithClients(hold.cause())) return good_nodes >= PeersNeeded(resource, context);
+  PeerQuery query{.except = {hold.node()}};
+  for (const v1::NodeHold& other : context->state().record.holds()) {
+    const bool is_out = other.resource() == resource.name() && !other.has_cleared_at() && !other.is_last_resort();
+    if (is_out) query.except.insert(other.node());
+  }
+  return good_nodes > 0 && CountPeers(context->view, resource, query).serving.size() >= resource.min_serving();
+}
+
 void UpdateLastResort(const v1::ResourceDescription& resource, v1::NodeHold* hold, HoldContext* context) {
   const ClusterView& view = context->view;
   if (hold->is_last_resort()) {
-    if (PeersOfHeldNode(*hold, resource, context).serving.size() < PeersNeeded(resource, context)) return;
+    if (!CanDoWithout(*hold, resource, context)) return;
     hold->set_is_last_resort(false);
     return context->Report(
         hold->node(), absl::StrCat(SubjectOf(*hold), " is taken out of service, because enough other nodes serve"));
@@ -125,7 +139,8 @@ NodeEvidence EvidenceFor(const v1::NodeHold& hold, const v1::ResourceDescription
     evidence.is_healthy = Both(HttpHealthy(host, resource), ShowsVersion(host, resource, hold.version()));
   }
   if (hold.skips_smoke_test()) return evidence;
-  evidence.test = PlanSmokeTest(context.view.description, resource.name(), !hold.release().empty());
+  evidence.test =
+      PlanSmokeTest(context.view.description, resource.name(), !hold.release().empty() && !hold.is_earlier_release());
   if (evidence.test.has_value()) evidence.test->test.set_version(hold.version());
   // A node that has failed the test has to pass it, even if its peers fail it now.
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_TEST) evidence.trial = TrialResult::kWorks;
@@ -205,7 +220,9 @@ void AdvanceActiveHold(const v1::ResourceDescription& resource, v1::NodeHold* ho
   if (TakeoverOf(*hold, context->state()) != Takeover::kNone) return ForgetTests(*hold, &context->state());
   if (IsWithAPerson(context->view, hold->node())) return;
   PollHealth(resource, context);
-  const bool may_be_retested = hold->cause() == v1::QUARANTINE_CAUSE_FAILED_TEST && hold->has_retest_requested_at();
+  const bool can_pass_test =
+      hold->cause() == v1::QUARANTINE_CAUSE_FAILED_TEST || hold->cause() == v1::QUARANTINE_CAUSE_WORSE;
+  const bool may_be_retested = can_pass_test && hold->has_retest_requested_at();
   if (hold->cause() == v1::QUARANTINE_CAUSE_UNTESTED || may_be_retested) TestNode(resource, hold, context);
   if (!hold->has_cleared_at()) UpdateLastResort(resource, hold, context);
 }

@@ -22,6 +22,13 @@ bool IsReportedOffline(const ClusterView& view, const std::string& node) {
 std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
   const std::string node_back = absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
+  for (const v1::Deployment& deployment : state.record.deployments()) {
+    const bool is_from_its_rollback = deployment.rollback().id() == hold.operation_id() && !IsRolledBack(deployment);
+    if (is_from_its_rollback && hold.is_earlier_release() && !hold.problem().empty()) {
+      return StepToEndDeployment(view, deployment, /*has_failed_node=*/true).command();
+    }
+  }
+  if (hold.is_earlier_release() && !hold.release().empty()) return hold.problem().empty() ? "" : node_back;
   if (HasReleasePassedSince(hold, state.record)) return IsReportedOffline(view, hold.node()) ? "" : node_back;
   if (const v1::Deployment* const deployment = DeploymentOf(hold, state.record)) {
     // No further rollout could reach the node, and it catches up when it returns.

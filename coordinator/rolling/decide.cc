@@ -14,6 +14,7 @@
 #include "coordinator/rolling/steps/begin_next_nodes.h"
 #include "coordinator/rolling/steps/collect_answers.h"
 #include "coordinator/rolling/steps/record_unit_failures.h"
+#include "coordinator/rolling/steps/withdraw_held_nodes.h"
 #include "coordinator/rolling/traffic_control.h"
 
 namespace jettyfleet {
@@ -50,8 +51,14 @@ void AdvanceOperation(const Procedure& procedure, StepRunner* runner, StepContex
 }
 
 void CleanUpStoppedOperation(const Procedure& procedure, StepRunner* runner, StepContext* context) {
-  if (context->op.Current() == nullptr) return RunFinalStepsAndEndOperation(procedure.after_stop, runner, context);
-  runner->CleanUpNodes();
+  // The cleanup does not wait for the load balancers to answer the withdrawal, but the end of the operation does.
+  const bool are_withdrawn = runner->Run(kWithdrawHeldNodesStep);
+  if (runner->decision_is_over()) return;
+  if (context->op.Current() != nullptr) {
+    runner->CleanUpNodes();
+  } else if (are_withdrawn) {
+    return RunFinalStepsAndEndOperation(procedure.after_stop, runner, context);
+  }
   if (!runner->decision_is_over()) KeepLockToTheEnd(context);
 }
 

@@ -207,6 +207,7 @@ absl::Status CheckTask(const v1::DrillSpec& spec) {
 void FillRolloutDefaults(const v1::ResourceDescription& resource, bool watches_alerts, v1::DrillSpec* spec) {
   if (!spec->has_rollout()) return;
   v1::RolloutSpec* const rollout = spec->mutable_rollout();
+  if (rollout->on_failure() == v1::ON_FAILURE_UNSPECIFIED) rollout->set_on_failure_is_default(true);
   if (rollout->has_task()) FillTaskDefaults(rollout);
   // In waves each cluster says where the parts belong.
   const auto fill_target = [&resource](v1::RolloutPart& part) {
@@ -227,7 +228,7 @@ void FillRolloutDefaults(const v1::ResourceDescription& resource, bool watches_a
   if (PolicyOf(*spec).changes_release() && !spec->budget().has_slower_percent()) {
     spec->mutable_budget()->set_slower_percent(kDefaultSlowerPercent);
   }
-  if (PolicyOf(*spec).runs_smoke_tests() && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
+  if (PolicyOf(*spec).changes_nodes && rollout->smoke_test() == v1::SMOKE_TEST_MODE_UNSPECIFIED) {
     rollout->set_smoke_test(v1::SMOKE_TEST_MODE_ON);
   }
   if (!rollout->has_bake()) {
@@ -314,12 +315,18 @@ void FillTimeLimits(const v1::ClusterDescription& description, const SiteTimes& 
   const TimeLimits limits = LimitsFor(description, times);
   const absl::Duration others = TimeForOthers(description, *spec);
   if (!spec->has_drain_deadline()) *spec->mutable_drain_deadline() = ToProto(DefaultDrain(*spec));
-  if (!spec->has_gate_deadline()) *spec->mutable_gate_deadline() = ToProto(limits.gate);
+  if (!spec->has_gate_deadline()) {
+    *spec->mutable_gate_deadline() = ToProto(limits.gate);
+    // An operator's gate deadline also limits the wait for trouble elsewhere, and so does a schedule's window.
+    if (PolicyOf(*spec).changes_nodes && spec->schedule().empty()) {
+      *spec->mutable_trouble_deadline() = ToProto(std::max(limits.gate, kDefaultTroubleDeadline));
+    }
+  }
   // An operator's step deadline applies to the stop and to a first start as well.
   if (!spec->has_step_deadline()) {
     const absl::Duration boot = PolicyOf(*spec).node_may_leave_cluster() ? kDefaultStepWithBoot : absl::ZeroDuration();
     *spec->mutable_step_deadline() = ToProto(std::min(std::max(limits.start, boot) + others, kLongestStep));
-    if (PolicyOf(*spec).release == Policy::Release::kNew && !spec->has_start_deadline()) {
+    if (PolicyOf(*spec).changes_nodes && !spec->has_start_deadline()) {
       *spec->mutable_start_deadline() = ToProto(std::max(kDefaultFirstStart, FromProto(spec->step_deadline())));
     }
     const bool awaits_stop = !PolicyOf(*spec).injects_fault || TraitsOf(*spec).stops_unit;
@@ -462,6 +469,9 @@ absl::Status CheckSpec(const v1::ClusterDescription& description, const v1::Dril
     status.Update(CheckDuration("start_deadline", spec.start_deadline(), absl::Seconds(5), kLongestFirstStart));
   }
   status.Update(CheckDuration("gate_deadline", spec.gate_deadline(), absl::Seconds(1), absl::Minutes(30)));
+  if (spec.has_trouble_deadline()) {
+    status.Update(CheckDuration("trouble_deadline", spec.trouble_deadline(), absl::Seconds(1), absl::Minutes(30)));
+  }
   if (spec.has_change_timeout()) {
     status.Update(CheckDuration("change_timeout", spec.change_timeout(), kPcsActionTimeout, kLongestChange));
   }

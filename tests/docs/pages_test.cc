@@ -18,6 +18,7 @@
 #include "absl/strings/string_view.h"
 #include "proto/codes.pb.h"
 #include "scripts/reference/engine_diagram.h"
+#include "scripts/reference/stop_table.h"
 
 namespace jettyfleet {
 namespace {
@@ -81,6 +82,10 @@ TEST(PagesTest, NoRelativeLinkIsBroken) {
 TEST(PagesTest, TheEnginesDiagramIsThatOfTheTableOfProcedures) {
   EXPECT_TRUE(absl::StrContains(Content("docs/architecture/engine.md"), EngineDiagram()))
       << "replace it with the output of 'bazel run //scripts/reference:print_engine_diagram'";
+}
+
+TEST(PagesTest, TheTableOfStopsIsGeneratedFromTheRules) {
+  EXPECT_TRUE(absl::StrContains(Content("docs/reference/rules.md"), StopTable())) << "run scripts/print-reference";
 }
 
 // What programs may print: their bytes, and the text of scripts.

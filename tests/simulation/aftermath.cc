@@ -26,7 +26,7 @@ constexpr absl::Duration kLongestWayOut = absl::Minutes(40);
 class AftermathRun {
  public:
   explicit AftermathRun(const SimSetup& setup)
-      : world_(setup), operator_(&world_, static_cast<v1::OnFailure>(1 + world_.chance().Below(3))) {
+      : world_(setup), operator_(&world_, static_cast<v1::OnFailure>(world_.chance().Below(4))) {
     world_.cluster().faulty_archives.insert(kSimSitesOwn);
   }
 
@@ -42,6 +42,7 @@ class AftermathRun {
     for (const std::string& violation : watch_.violations()) result_.violations.push_back(violation);
     for (const HistoryEvent& event : world_.history().events()) {
       if (event.kind == HistoryEvent::kNotAtRest) result_.violations.push_back(absl::StrCat("at-rest: ", event.text));
+      if (event.kind == HistoryEvent::kViolation) result_.violations.push_back(event.text);
     }
     if (wants_transcript) result_.transcript = Transcript(world_.history(), SimWorld::Start());
     return result_;
@@ -105,6 +106,7 @@ class AftermathRun {
   void ForceBack(const std::string& node) {
     if (!Type(absl::StrCat("node back ", node, " --force"))) return;
     watch_.NoteForced(node);
+    world_.change_watch().NoteForced(node);
     has_forced_ = true;
   }
 

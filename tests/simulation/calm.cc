@@ -130,22 +130,24 @@ bool HasRollbackBegun(const History& history) {
   });
 }
 
-// The nodes that have the new release by then get the old one again, whatever data they have written since.
-// If all of them were broken before, no rollback may begin, because it would break them again.
+// A node's own data is no fault of the release, so the nodes that have it by then keep it.
 std::vector<std::string> CheckStoppedForSiteData(const SimWorld& world) {
   std::vector<std::string> violations;
-  bool has_changed_a_node = false;
-  bool needs_rollback = false;
-  for (const HistoryEvent& event : world.history().events()) {
-    if (event.kind != HistoryEvent::kBegun || !event.action.has_switch_archive()) continue;
-    has_changed_a_node = true;
-    needs_rollback = needs_rollback || !absl::c_linear_search(world.setup().sick, event.host);
-  }
+  const bool has_changed_a_node = absl::c_any_of(world.history().events(), [](const HistoryEvent& event) {
+    return event.kind == HistoryEvent::kBegun && event.action.has_switch_archive();
+  });
   Expect("rollout", has_changed_a_node ? v1::OPERATION_STATE_FAILED : v1::OPERATION_STATE_REFUSED, world, &violations);
-  if (needs_rollback) {
-    Expect("rollback", v1::OPERATION_STATE_PASSED, world, &violations);
-  } else if (HasRollbackBegun(world.history())) {
-    violations.emplace_back("calm: a rollback began, although only broken nodes had been changed");
+  if (HasRollbackBegun(world.history())) violations.emplace_back("calm: a node's data has started a rollback");
+  return violations;
+}
+
+// Failing orders may begin too late to be noticed, so only a failed smoke test has to stop the operation.
+std::vector<std::string> CheckHarmfulChange(const SimSetup& setup, const SimWorld& world) {
+  const bool has_harmed_a_node = absl::c_any_of(
+      world.history().events(), [](const HistoryEvent& event) { return event.kind == HistoryEvent::kHarmed; });
+  std::vector<std::string> violations;
+  if (has_harmed_a_node && setup.change_harm == SimSetup::Harm::kFailsSmokeTest) {
+    Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
   }
   return violations;
 }
@@ -161,29 +163,6 @@ std::vector<std::string> CheckPausedWithoutRollback(const SimWorld& world) {
   return violations;
 }
 
-// Returns true if the node that was off has been left out of the plan, and an agent then found an instance that the
-// release rule would stop.
-bool HasReturnedDuringPreparation(const SimSetup& setup, const History& history) {
-  bool is_left_out = false;
-  for (const HistoryEvent& event : history.events()) {
-    if (event.record.has_step_entered()) return false;
-    is_left_out = is_left_out || absl::c_linear_search(event.record.nodes_planned().absent_nodes(), setup.off_node);
-    if (event.record.action_ended().result().message() == kSimWouldBeStopped) return is_left_out;
-  }
-  return false;
-}
-
-// The rollout must neither stop that node under its clients nor leave it serving the old release.
-std::vector<std::string> CheckRefusedForReturnedNode(const SimWorld& world) {
-  std::vector<std::string> violations;
-  Expect("rollout", v1::OPERATION_STATE_REFUSED, world, &violations);
-  const std::string why = WhyStopped(world.history(), kSimOperation);
-  if (!absl::StrContains(why, world.setup().off_node)) {
-    violations.push_back(absl::StrCat("calm: the refusal does not name the node that has returned", why));
-  }
-  return violations;
-}
-
 std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
   if (setup.alert_lasts > kShortAlert || (setup.window < absl::Hours(1) && EndedForWindow(world->history()))) return {};
   if (setup.most_cut_connections.has_value() && EndedForConnections(world->history())) return {};
@@ -192,7 +171,7 @@ std::vector<std::string> CheckOutcome(const SimSetup& setup, SimWorld* world) {
     return CheckStoppedForSiteData(*world);
   }
   if (world->cluster().has_outage_broken_a_start) return CheckPausedWithoutRollback(*world);
-  if (HasReturnedDuringPreparation(setup, world->history())) return CheckRefusedForReturnedNode(*world);
+  if (setup.change_harm != SimSetup::Harm::kNone) return CheckHarmfulChange(setup, *world);
   // Not where a node cannot be fenced, or where the coordinator would go with it; where an instance would not come back
   // as it has to, nothing is touched.
   const Policy& policy = PolicyOf(world->spec());

@@ -136,6 +136,9 @@ class Checker {
       case HistoryEvent::kNotAtRest:
         Violated("at-rest", event.text);
         return;
+      case HistoryEvent::kViolation:
+        violations_.push_back(event.text);
+        return;
       case HistoryEvent::kRuleWritten:
       case HistoryEvent::kAddressMoved:
       case HistoryEvent::kAlert:
@@ -145,6 +148,7 @@ class Checker {
       case HistoryEvent::kSlowStart:
       case HistoryEvent::kNodeBack:
       case HistoryEvent::kSiteData:
+      case HistoryEvent::kHarmed:
       case HistoryEvent::kFaultyRelease:
       case HistoryEvent::kExposed:
       case HistoryEvent::kCrashed:
@@ -207,7 +211,10 @@ class Checker {
           return;
         }
         recorded_acts_.insert(Target(issued.action()));
-        if (issued.action().has_switch_archive() || issued.action().has_maintain_node()) op_.out.insert(issued.node());
+        const bool restarts = op_.spec.rollout().restart_only() && HitsNode(issued.action());
+        if (issued.action().has_switch_archive() || issued.action().has_maintain_node() || restarts) {
+          op_.out.insert(issued.node());
+        }
         // A cleanup restores: it makes the cluster forget what a fault of ours has left.
         // So does what narrows the rule of releases to what is served, and what keeps clients away from a node that
         // does not serve what it was given.

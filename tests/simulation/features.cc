@@ -200,6 +200,21 @@ void AddSlowReloads(Chance* chance, SimSetup* setup) {
   if (chance->Percent(8)) setup->switch_waits = chance->Between(absl::Seconds(1), absl::Seconds(20));
 }
 
+void AddHarmfulChange(Chance* chance, SimSetup* setup) {
+  const bool is_good = !setup->archive_is_bad && !setup->archive_is_faulty && !setup->clients.release_lacks_pages &&
+                       setup->unit_lives == absl::InfiniteDuration();
+  const bool changes_nodes = setup->scenario == v1::SCENARIO_ROLLOUT && setup->rollout != SimSetup::Rollout::kNodeOut;
+  if (!is_good || !changes_nodes || !setup->sick.empty()) return;
+  if (setup->smoke_test_takes > absl::ZeroDuration() && setup->rollout != SimSetup::Rollout::kForward &&
+      chance->Percent(40)) {
+    setup->change_harm = SimSetup::Harm::kFailsSmokeTest;
+  } else if (setup->clients.requests_per_second > 0 && chance->Percent(60)) {
+    setup->change_harm = SimSetup::Harm::kFailsOrders;
+    // A fault that begins late is found while the next node is out.
+    setup->harm_after = setup->start_time + chance->Between(absl::ZeroDuration(), absl::Seconds(40));
+  }
+}
+
 FeatureSet FeaturesExercised(SimWorld* world) {
   FeatureSet exercised;
   bool runs = false;

@@ -59,6 +59,9 @@ void AddSlowHealthCheck(Chance* chance, SimSetup* setup);
 // Lets the switches of some rollouts wait for a reload of systemd.
 void AddSlowReloads(Chance* chance, SimSetup* setup);
 
+// Lets some deployments, rollbacks, restarts and patch nights harm the nodes that they change.
+void AddHarmfulChange(Chance* chance, SimSetup* setup);
+
 // Returns the features that had an effect in a finished run. Being drawn is not enough: the second balancer must have
 // been commanded, the virtual IP must have moved, the alert must have fired during the operation, and so on.
 FeatureSet FeaturesExercised(SimWorld* world);

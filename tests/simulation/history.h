@@ -35,23 +35,25 @@ struct HistoryEvent {
     kReplayed,    // text: how an operation rebuilt from the journal differs from the live one; empty when equal
     kCrashed,     // the coordinator died
     kRestarted,
-    kOrdered,       // text: a change that is no operation; no record tells of its beginning or end
-    kEnded,         // a change is over, or the operation has ended without a record: the journal takes none
-    kUndone,        // text: a change has ended well, and this is not as it was to be
-    kUnserved,      // during a change, every node that answers is out of rotation
-    kLeft,          // text: something of ours is in force though the operation is over
-    kNotAtRest,     // text: the runner reported an error
-    kFault,         // text, host: the node whose HTTP fails by itself, nodes: one that joins the cluster
-    kRuleWritten,   // host, over_by: a rule keeps Jetty down on that node until then
-    kAddressMoved,  // host: the virtual IP runs there from now on; empty: it runs nowhere
-    kAlert,         // text: this alert fires from now on; empty: none does
-    kMixedRelease,  // host: Jetty starts there with parts of two releases
-    kAllowed,       // text, nodes: when a rollout passes, the rule with that mark allows these releases
-    kStillHeld,     // host, text, since: an undone change has left this lease where the agent is connected since then
-    kSlowStart,     // over_by: an application that starts now serves by then, and the coordinator knows that
-    kNodeBack,      // host: the operator has run `node back`
+    kOrdered,        // text: a change that is no operation; no record tells of its beginning or end
+    kEnded,          // a change is over, or the operation has ended without a record: the journal takes none
+    kUndone,         // text: a change has ended well, and this is not as it was to be
+    kUnserved,       // during a change, every node that answers is out of rotation
+    kLeft,           // text: something of ours is in force though the operation is over
+    kNotAtRest,      // text: the runner reported an error
+    kFault,          // text, host: the node whose HTTP fails by itself, nodes: one that joins the cluster
+    kRuleWritten,    // host, over_by: a rule keeps Jetty down on that node until then
+    kAddressMoved,   // host: the virtual IP runs there from now on; empty: it runs nowhere
+    kAlert,          // text: this alert fires from now on; empty: none does
+    kMixedRelease,   // host: Jetty starts there with parts of two releases
+    kAllowed,        // text, nodes: when a rollout passes, the rule with that mark allows these releases
+    kStillHeld,      // host, text, since: an undone change has left this lease where the agent is connected since then
+    kSlowStart,      // over_by: an application that starts now serves by then, and the coordinator knows that
+    kNodeBack,       // host: the operator has run `node back`
     kFaultyRelease,  // text: this archive passes its health check and fails the smoke test
     kSiteData,       // host: the application has written data into its tree there
+    kHarmed,         // host: the operation's change has given this node the fault of SimSetup::change_harm
+    kViolation,      // text: the ChangeWatch has found this violation
   };
   absl::Time at;
   Kind kind;

@@ -48,7 +48,8 @@ int CloneMaxOf(const v1::SetMeta& set, int before) {
 }
 
 v1::SmokeTestResult SmokeVerdict(const SimCluster& cluster, const std::string& node, const std::string& resource) {
-  bool passes = cluster.Succeeds(node) && !cluster.faulty_archives.contains(cluster.nodes().at(node).serves);
+  bool passes = cluster.Succeeds(node) && !cluster.faulty_archives.contains(cluster.nodes().at(node).serves) &&
+                !cluster.nodes().at(node).fails_smoke_test;
   for (const SimApplication* const other : cluster.others) {
     if (other->name() == resource) passes = other->Serves(node);
   }
@@ -124,8 +125,7 @@ void SimAgent::EndInSilence() {
     SimBackend* const backend = balancers_->Find(host_, server.front());
     if (backend != nullptr) {
       const bool is_bad = cluster_->node(server.back()).archive == kSimNew && cluster_->bad_archives.contains(kSimNew);
-      if (is_bad && backend->leases().contains(server.back()) && backend->application() == nullptr &&
-          !was_disconnected_in_outage_) {
+      if (is_bad && backend->leases().contains(server.back()) && backend->application() == nullptr) {
         history_->Add(events_->WallNow(), HistoryEvent::kUnverified).host = server.back();
       }
       backend->EndLease(server.back());
@@ -143,10 +143,6 @@ void SimAgent::Disconnect() {
   AwaitSilence();
   if (!connected_) return;
   connected_ = false;
-  was_disconnected_in_outage_ = absl::c_none_of(cluster_->nodes(), [this](const auto& node) {
-    return absl::c_all_of(balancers_->BackendsOf(),
-                          [&node](const SimBackend* backend) { return backend->InRotation(node.first); });
-  });
   if (peer_ != nullptr) peer_->OnDisconnected(host_);
 }
 
@@ -645,6 +641,7 @@ Result SimAgent::MaintainNode(const v1::Action& action) {
   maintenance_.set_operation_id(action.operation_id());
   maintenance_.set_task(action.maintain_node().task().name());
   if (action.maintain_node().task().has_by_hand()) maintenance_.set_out_by(action.maintain_node().who());
+  cluster_->node(host_).has_run_task = !action.maintain_node().task().has_by_hand();
   cluster_->NoteHit(host_);
   cluster_->StopCluster(host_);
   RunTask();
@@ -717,6 +714,10 @@ Result SimAgent::Look(const v1::Action& action) const {
   }
   if (action.has_run_smoke_test()) {
     *result.mutable_smoke_test() = SmokeVerdict(*cluster_, host_, action.run_smoke_test().resource());
+    const bool is_own = action.run_smoke_test().resource() == kSimResource;
+    if (is_own && result.smoke_test().passed() && cluster_->on_smoke_test_passed) {
+      cluster_->on_smoke_test_passed(host_, action.run_smoke_test().is_trial());
+    }
     return result;
   }
   if (action.has_stage_archive()) return SimStageArchive(*cluster_, host_, action.stage_archive());

@@ -152,8 +152,6 @@ class SimAgent {
   SimArrivals arrivals_;
   v1::MaintenanceFact maintenance_;
   std::set<std::string> end_in_silence_;  // leases; of servers as BACKEND/SERVER
-  // While no node serves, a repaired node's lease is meant to end with the connection, and cannot be extended later.
-  bool was_disconnected_in_outage_ = false;
   int boots_ = 0;
   // In memory.
   std::set<std::string> running_;

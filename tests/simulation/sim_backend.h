@@ -4,6 +4,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,8 @@ class SimBackend {
     return (InRotation(server) || ignores_drain) && IsHealthy(server);
   }
 
+  // Returns true if the server's last lease has expired, or was lost when its host booted or reloaded.
+  bool HasLeaseExpired(const std::string& server) const { return expired_.contains(server); }
   // The leases are keyed by server.
   const std::map<std::string, Lease>& leases() const { return leases_; }
   // Returns nullptr for the operation's own application.
@@ -99,6 +102,7 @@ class SimBackend {
   SimCluster* const cluster_;
   const SimApplication* const application_;
   std::map<std::string, Lease> leases_;
+  std::set<std::string> expired_;
 
  private:
   std::size_t requests_ = 0;

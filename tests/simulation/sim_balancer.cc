@@ -175,12 +175,15 @@ absl::Time SimBalancer::Hold(const std::string& name, AdminState state, const st
     }
     server.sessions_end = std::min(server.sessions_end, events_->WallNow() + absl::Milliseconds(300));
   }
+  expired_.erase(name);
   SetState(&server, state);
   if (until_checked) server.health = 0;
   if (!leases_never_end) {
     events_->At(events_->WallNow() + duration, [this, name, lease_id, end] {
       const auto lease = leases_.find(name);
-      if (lease != leases_.end() && lease->second.id == lease_id && lease->second.ends_at == end) EndLease(name);
+      if (lease == leases_.end() || lease->second.id != lease_id || lease->second.ends_at != end) return;
+      expired_.insert(name);
+      EndLease(name);
     });
   }
   if (on_changed) on_changed();
@@ -208,11 +211,13 @@ void SimBalancer::Release(const std::string& name, bool until_checked) {
 }
 
 void SimBalancer::LoseStates() {
+  for (const auto& [name, lease] : leases_) expired_.insert(name);
   for (auto& [name, server] : servers_) SetState(&server, v1::LbServerFact::ADMIN_STATE_READY);
   if (on_changed) on_changed();
 }
 
 void SimBalancer::Reboot() {
+  for (const auto& [name, lease] : leases_) expired_.insert(name);
   leases_.clear();
   LoseStates();
   for (SimBalancer* const further : further_) further->Reboot();

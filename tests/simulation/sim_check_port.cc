@@ -55,11 +55,14 @@ absl::Time SimCheckPort::Hold(const std::string& server, AdminState /*state*/, c
                               const std::string& operation_id, absl::Duration duration, bool /*until_checked*/) {
   const absl::Time end = cluster_->LocalTime(server) + duration;
   leases_[server] = {lease_id, operation_id, end};
+  expired_.erase(server);
   // A port is open or closed, so drain and maint are the same.
   Switch(&servers_.at(server), false);
   events_->After(duration, [this, server, end] {
     const auto lease = leases_.find(server);
-    if (lease != leases_.end() && lease->second.ends_at == end) EndLease(server);
+    if (lease == leases_.end() || lease->second.ends_at != end) return;
+    expired_.insert(server);
+    EndLease(server);
   });
   on_leases_changed(server);
   if (on_changed) on_changed();
@@ -105,6 +108,7 @@ void SimCheckPort::OnAgentStarted(const std::string& node) {
 }
 
 void SimCheckPort::OnBoot(const std::string& node) {
+  if (leases_.contains(node)) expired_.insert(node);
   if (HasServer(node)) EndLease(node);
 }
 

@@ -32,7 +32,8 @@ void SimClients::SendForOneSecond() {
     count.set_requests(count.requests() + requests);
     count.set_status_3xx(0);
     count.set_status_4xx(count.status_4xx() + (cluster_->is_database_away ? 0 : missing));
-    count.set_errors(count.errors() + (cluster_->is_database_away ? requests : 0));
+    const int failed_orders = events_->WallNow() >= node.fails_orders_from ? requests / 2 : 0;
+    count.set_errors(count.errors() + (cluster_->is_database_away ? requests : failed_orders));
   }
   events_->After(absl::Seconds(1), [this] { SendForOneSecond(); });
 }

@@ -300,13 +300,16 @@ void SimCluster::Start(Node* node) {
       node->archive == migrating_archive ? std::exchange(migration_time, absl::ZeroDuration()) : absl::ZeroDuration();
   const absl::Duration bound =
       kStartTime + kBindTime + start_time + migration + chance_->Between(absl::ZeroDuration(), absl::Milliseconds(300));
-  events_->After(bound, [this, node, current] {
+  node->is_migrating = says_not_ready && migration > absl::ZeroDuration();
+  events_->After(bound - (node->is_migrating ? migration : absl::ZeroDuration()), [this, node, current] {
     if (!current()) return;
     node->port = true;
     Changed(node->name);
   });
   events_->After(bound + absl::Milliseconds(200), [this, node, current] {
-    if (!current() || bad_archives.count(node->serves) > 0) return;
+    if (!current()) return;
+    node->is_migrating = false;
+    if (bad_archives.count(node->serves) > 0) return;
     if (start_needs_database && is_database_away) {
       has_outage_broken_a_start = true;
       return;

@@ -78,6 +78,13 @@ class SimCluster {
     std::string second_part = kSimOldPart;  // on its disk
     bool has_site_data = false;             // in its deployed tree
     std::string serves = kSimOld;   // what the unit began with
+    // The task of a patch night has run here since the unit's last start.
+    bool has_run_task = false;
+    // These two are the faults of SimSetup::Harm.
+    bool fails_smoke_test = false;
+    absl::Time fails_orders_from = absl::InfiniteFuture();
+    // The application listens, and says that it is not ready.
+    bool is_migrating = false;
   };
 
   SimCluster(EventQueue* events, Chance* chance, int nodes, int clone_max);
@@ -118,6 +125,8 @@ class SimCluster {
   int clone_max() const { return clone_max_; }
   v1::Prediction PredictCloneMax(int clone_max) const;
   int monitor_seconds = 10;
+  // This stands for all of the CIB's configuration except jettyfleet's own entries.
+  std::string configuration_digest = "5d1c";
   // Agents report the resource's configuration, which only changes and derived time limits need.
   bool tells_configuration = false;
 
@@ -212,6 +221,10 @@ class SimCluster {
   std::set<std::string> address_rules;
   // Deploys, and answers nothing.
   std::set<std::string> bad_archives = {kSimSick};
+  // The application listens during its migration.
+  bool says_not_ready = false;
+  // This is called when the operation's own application passes a smoke test.
+  std::function<void(const std::string& node, bool is_trial)> on_smoke_test_passed;
   // An instance with one of these passes its health check, and fails the smoke test.
   std::set<std::string> faulty_archives;
   absl::Duration smoke_test_takes;

@@ -125,6 +125,7 @@ v1::ClusterFact SimCluster::ReadCluster(const std::string& name) const {
       failure->set_resource(kSimResource);
       failure->set_node(other);
       failure->set_operation(node.failed);
+      failure->set_last_change(std::to_string(node.fail_count));
     }
     const bool runs = node.believed_started || node.unit != Unit::kInactive;
     if (!online || !runs) continue;
@@ -154,8 +155,7 @@ v1::ClusterFact SimCluster::ReadCluster(const std::string& name) const {
 v1::CibFact SimCluster::ReadCib(const std::string& name) const {
   v1::CibFact fact;
   *fact.mutable_observed_at() = ToProto(LocalTime(name));
-  // Nothing but entries of ours ever changes.
-  fact.set_configuration_digest("5d1c");
+  fact.set_configuration_digest(configuration_digest);
   for (const auto& [id, entry] : nodes_.at(name).cib) *fact.add_ours() = entry;
   for (const auto& [mark, rule] : nodes_.at(name).releases) *fact.add_release_rules() = rule;
   if (tells_configuration) *fact.add_primitives() = ResourceFact();
@@ -245,6 +245,8 @@ v1::HttpFact SimCluster::ReadHttp(const std::string& name) const {
   const bool is_in_time = !nodes_.at(name).health_check_times_out;
   fact.set_healthy(is_in_time && Succeeds(name) ? v1::ANSWER_YES : v1::ANSWER_NO);
   if (is_in_time && Listens(name)) fact.set_status(Succeeds(name) ? 200 : 503);
+  // An application that is broken does not answer itself.
+  fact.set_is_servers_error_page(fact.status() == 503 && !Serves(name) && !nodes_.at(name).is_migrating);
   return fact;
 }
 

@@ -67,11 +67,20 @@ absl::Status SimOperator::Resume(const std::string& id) {
 absl::Status SimOperator::Deploy(const std::string& archive) {
   v1::DrillSpec spec = SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kForward, {});
   spec.mutable_rollout()->set_on_failure(on_failure_);
+  spec.mutable_rollout()->clear_on_failure_is_default();
   if (archive != "app:2") {
     spec.mutable_rollout()->set_version("3");
     spec.mutable_rollout()->set_sha256(kSimCorrected);
   }
   return Begin(std::move(spec));
+}
+
+std::vector<Operation> SimOperator::EarlierPartsOf(const Operation& rollout) const {
+  std::vector<Operation> earlier;
+  for (std::string part = rollout.spec.rollout().continues().id(); !part.empty();
+       part = earlier.back().spec.rollout().continues().id())
+    earlier.push_back(Replay(part));
+  return earlier;
 }
 
 absl::Status SimOperator::RollBack(std::string id) {
@@ -82,10 +91,7 @@ absl::Status SimOperator::RollBack(std::string id) {
     id = *chosen;
   }
   const Operation rollout = Replay(id);
-  std::vector<Operation> earlier;
-  for (std::string part = rollout.spec.rollout().continues().id(); !part.empty();
-       part = earlier.back().spec.rollout().continues().id())
-    earlier.push_back(Replay(part));
+  const std::vector<Operation> earlier = EarlierPartsOf(rollout);
   if (!Replay(NextPartId(id, rollout.spec)).id.empty()) return absl::FailedPreconditionError("it has been resumed");
   const absl::Status current = CheckIsNotReplaced(rollout, world_->coordinator().view().deployments);
   if (!current.ok()) return current;
@@ -98,6 +104,7 @@ absl::Status SimOperator::RollBack(std::string id) {
   if (!spec.ok()) return spec.status();
   AddCaughtUp(rollout, operations, world_->coordinator().view().deployments, {kSimNew, kSimCorrected, kSimNewPart},
               &*spec);
+  LeaveOutNodesThatFailedRollback(rollout, world_->coordinator().view(), &*spec);
   LowerUnreachableMinServing(world_->coordinator().view(), &*spec);
   return Begin(*std::move(spec));
 }
@@ -163,8 +170,10 @@ void SimOperator::BeginFollowingOperation() {
   const Operation ended = coordinator.runner()->operation();
   if (const std::optional<v1::DrillSpec> again = NextTryOf(ended); again.has_value()) {
     coordinator.Begin(NextTryId(ended), *again).IgnoreError();
-  } else if (WantsRollback(ended)) {
-    coordinator.Begin(FollowingRollbackId(ended.id), AutomaticRollbackOf(ended)).IgnoreError();
+  } else if (ResumesByItself(ended)) {
+    Resume(ended.id).IgnoreError();
+  } else if (const std::optional<v1::DrillSpec> back = AutomaticRollbackOf(ended, EarlierPartsOf(ended))) {
+    coordinator.Begin(FollowingRollbackId(ended.id), *back).IgnoreError();
   }
 }
 

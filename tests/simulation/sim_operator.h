@@ -46,6 +46,7 @@ class SimOperator {
   absl::Status Begin(v1::DrillSpec spec);
   v1::DrillSpec SpecFor(v1::Scenario scenario, SimSetup::Rollout rollout, const Words& nodes) const;
   Operation Replay(const std::string& id) const;
+  std::vector<Operation> EarlierPartsOf(const Operation& rollout) const;
   v1::ListOperationsResponse ListOperations() const;
 
   SimWorld* const world_;

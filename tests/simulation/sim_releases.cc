@@ -82,7 +82,7 @@ v1::ActionResult SimMarkReleases(SimCluster* cluster, const std::string& host, c
   SimCluster::ReleaseRules rules = cluster->node(host).releases;
   ChangeRule(action, &rules);
   if (cluster->WouldBeStopped(host, rules)) {
-    return ReleaseResult(v1::ActionResult::OUTCOME_REFUSED, kSimWouldBeStopped);
+    return ReleaseResult(v1::ActionResult::OUTCOME_REFUSED, "an instance would be stopped");
   }
   cluster->PutReleases(host, rules);
   return ReleaseResult(v1::ActionResult::OUTCOME_DONE);

@@ -10,7 +10,6 @@
 
 namespace jettyfleet {
 
-inline constexpr char kSimWouldBeStopped[] = "an instance would be stopped";
 inline constexpr char kSimSiteDataRefusal[] = "the new release would lack data/orders.db";
 
 // Each function acts on the node `host`, and returns the agent's answer.

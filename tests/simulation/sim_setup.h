@@ -115,6 +115,13 @@ struct SimSetup {
   absl::Duration smoke_test_takes;
   // The new archive passes its health check and fails the smoke test.
   bool archive_is_faulty = false;
+  // The operation's change, whatever its kind, leaves a node healthy but gives it this fault. Orders begin to fail
+  // `harm_after` the node's start.
+  enum class Harm { kNone, kFailsSmokeTest, kFailsOrders };
+  Harm change_harm = Harm::kNone;
+  absl::Duration harm_after;
+  // While it migrates, the new archive answers with a 503 of its own. Otherwise it does not listen yet.
+  bool says_not_ready = false;
   // The new archive migrates the database at its first start, which takes this much longer.
   absl::Duration migration_time;
   // The database that all nodes share is away for `outage_lasts`, beginning `outage_after` the start of the run.

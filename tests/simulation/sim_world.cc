@@ -1,6 +1,7 @@
 #include "tests/simulation/sim_world.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -113,6 +114,8 @@ SimWorld::SimWorld(const SimSetup& setup)
   cluster_.start_time = setup.start_time;
   cluster_.migrating_archive = kSimNew;
   cluster_.migration_time = setup.migration_time;
+  cluster_.says_not_ready = setup.says_not_ready;
+  cluster_.on_smoke_test_passed = std::bind_front(&ChangeWatch::OnSmokeTestPassed, &change_watch_);
   cluster_.start_needs_database = setup.start_needs_database;
   if (setup.archive_is_bad) cluster_.bad_archives.insert(kSimNew);
   if (setup.archive_is_faulty) {
@@ -222,6 +225,7 @@ void SimWorld::RemoveNode(const std::string& node, bool agent_too) {
 
 void SimWorld::OnUnitChanged(const std::string& node) {
   agents_.at(node)->OnUnitChanged();
+  change_watch_.OnUnitChanged(node);
   const SimCluster::Node& changed = cluster_.node(node);
   const bool is_mixed = (changed.archive == kSimNew) != (changed.second_part == kSimNewPart);
   if (!setup_.second_part.empty() && changed.unit == SimCluster::Unit::kStarting && is_mixed) {
@@ -245,6 +249,7 @@ void SimWorld::OnDurable(std::span<const v1::JournalRecord> records) {
     HistoryEvent& event = history_.Add(events_.WallNow(), HistoryEvent::kDurable);
     event.record = record;
     event.append = appends_;
+    change_watch_.OnRecord(record);
     if (record.action_issued().action().has_switch_archive()) switched_.insert(record.action_issued().node());
     const v1::MilestoneReached& reached = record.milestone_reached();
     const auto is_unchecked = [&reached](const SimBackend* backend) {
@@ -289,7 +294,9 @@ void SimWorld::OnDurable(std::span<const v1::JournalRecord> records) {
     if (passed) NoteAllowedReleases();
     // Where what it brought ends its unit later, nobody has to have seen it yet.
     const bool may_have_failed = !takes_back_ && setup_.unit_lives != absl::InfiniteDuration();
-    if (passed && cluster_.HasFailures(/*except=*/missed_by_rollback_) && !may_have_failed) {
+    std::set<std::string> not_ours = crashed_by_itself_;
+    not_ours.insert(missed_by_rollback_.begin(), missed_by_rollback_.end());
+    if (passed && cluster_.HasFailures(/*except=*/not_ours) && !may_have_failed) {
       history_.Add(events_.WallNow(), HistoryEvent::kLeft, "a failed action of ours when the operation had passed");
     }
   }
@@ -353,8 +360,10 @@ bool SimWorld::TakesBack() {
     if (!Apply(record, &ended).ok()) return false;  // told by the replay
   }
   const bool passed = outcome() == v1::OPERATION_STATE_PASSED;
-  const absl::StatusOr<v1::DrillSpec> back = RollbackOf(ended);
-  if (!back.ok() || !(passed || WantsRollback(ended))) return false;
+  std::optional<v1::DrillSpec> back = AutomaticRollbackOf(ended);
+  if (const absl::StatusOr<v1::DrillSpec> by_operator = RollbackOf(ended); passed && by_operator.ok())
+    back = *by_operator;
+  if (!back.has_value()) return false;
   CheckReplay();
   const absl::Status begun = coordinator().Begin(FollowingRollbackId(kSimOperation), *back);
   if (takes_back_) return true;
@@ -446,6 +455,7 @@ void SimWorld::NoteOthers(const std::set<std::string>& down) {
 void SimWorld::OnChanged() {
   if (address_ != nullptr) address_->Reconsider();
   for (SimCheckPort* const port : balancers_.check_ports()) port->ObserveHealth();
+  change_watch_.OnSiteChanged();
   const std::set<std::string> down = cluster_.DownByOurHand();
   NoteOthers(down);
   if (down != down_) history_.Add(events_.WallNow(), HistoryEvent::kDown).nodes = down_ = down;
@@ -598,6 +608,15 @@ void SimWorld::StepClock(absl::Duration by) {
 void SimWorld::CrashNode(const std::string& node, absl::Duration boot_after) {
   history_.Add(events_.WallNow(), HistoryEvent::kFault, absl::StrCat("crash ", node));
   cluster_.Crash(node, boot_after);
+}
+
+void SimWorld::CrashUntouchedInstance(const std::string& node) {
+  const OperationRunner* const runner = coordinator().runner();
+  if (runner == nullptr || takes_back_ || has_ended_ || runner->operation().Touched(node) || !cluster_.Serves(node))
+    return;
+  history_.Add(events_.WallNow(), HistoryEvent::kFault, absl::StrCat("the instance on ", node, " dies")).host = node;
+  crashed_by_itself_.insert(node);
+  cluster_.KillUnit(node);
 }
 
 void SimWorld::RebootNode(const std::string& node, absl::Duration boot_after) {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "coordinator/rolling/rollout/rollback.h"
+#include "tests/simulation/change_watch.h"
 #include "tests/simulation/event_queue.h"
 #include "tests/simulation/history.h"
 #include "tests/simulation/sim_address.h"
@@ -56,6 +57,7 @@ class SimWorld {
   SimApplication& other(std::size_t index) { return *others_.at(index).application; }
   const std::map<std::string, std::unique_ptr<SimAgent>>& agents() const { return agents_; }
   MemoryJournal& journal() { return journal_; }
+  ChangeWatch& change_watch() { return change_watch_; }
   History& history() { return history_; }
   const History& history() const { return history_; }
   // The one that lives, or died last.
@@ -87,6 +89,8 @@ class SimWorld {
   void StepClock(absl::Duration by);
   void CrashNode(const std::string& node, absl::Duration boot_after);
   void RebootNode(const std::string& node, absl::Duration boot_after);
+  // If the operation has not touched the node yet, its instance dies, and Pacemaker restarts it.
+  void CrashUntouchedInstance(const std::string& node);
   // Nodes that somebody else puts into the cluster, with an agent, or takes out of it. The description knows of
   // neither.
   void AddNode();
@@ -138,6 +142,7 @@ class SimWorld {
   History history_;
   SimCluster cluster_;
   SimBalancers balancers_;
+  ChangeWatch change_watch_{this};
   std::unique_ptr<SimAddress> address_;
   struct Other {
     std::unique_ptr<SimApplication> application;
@@ -167,6 +172,8 @@ class SimWorld {
   absl::Time ended_at_ = absl::InfiniteFuture();
   // These nodes were down or cut off from the cluster when their turn in the rollback ended.
   std::set<std::string> missed_by_rollback_;
+  // The failed actions of these nodes are not the operation's.
+  std::set<std::string> crashed_by_itself_;
   std::set<std::string> down_;
   std::set<std::pair<std::string, std::string>> without_instance_;  // resource and node
   std::set<std::string> switched_;  // nodes whose archive was to be changed

@@ -275,6 +275,10 @@ std::string DescribeEvent(const HistoryEvent& event) {
       return absl::StrCat("site     a start takes ", absl::FormatDuration(event.over_by - event.at));
     case HistoryEvent::kNodeBack:
       return absl::StrCat("operator runs node back for ", event.host);
+    case HistoryEvent::kHarmed:
+      return absl::StrCat("the change has harmed ", event.host);
+    case HistoryEvent::kViolation:
+      return absl::StrCat("VIOLATION ", event.text);
     case HistoryEvent::kSiteData:
       return absl::StrCat("site     writes data into the tree on ", event.host);
     case HistoryEvent::kFaultyRelease:

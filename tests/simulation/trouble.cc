@@ -337,12 +337,16 @@ SimSetup SetupOf(uint64_t seed) {
   AddDatabaseEvents(&chance, &setup);
   AddSlowHealthCheck(&chance, &setup);
   AddSlowReloads(&chance, &setup);
+  setup.says_not_ready = chance.Percent(50);
+  AddHarmfulChange(&chance, &setup);
   return setup;
 }
 
 SimSetup RolloutSetupOf(uint64_t seed) {
   Chance chance(seed * 2 + 1);
-  return Draw(seed, /*nodes=*/5, v1::SCENARIO_ROLLOUT, &chance);
+  SimSetup setup = Draw(seed, /*nodes=*/5, v1::SCENARIO_ROLLOUT, &chance);
+  AddHarmfulChange(&chance, &setup);
+  return setup;
 }
 
 // Another application of the cluster stops answering on a node, for a while.
@@ -365,6 +369,21 @@ int MisleadWeakCheck(SimWorld* world) {
   const absl::Duration how_long = world->chance().Between(absl::Seconds(1), absl::Seconds(30));
   world->events().After(world->chance().Between(absl::ZeroDuration(), absl::Seconds(60)),
                         [=] { BreakHttp(world, node, how_long); });
+  return 1;
+}
+
+// During a rollout, an instance that it has not changed yet fails a monitor, or somebody edits the cluster. This has
+// its own random numbers, so that the seeds that once failed keep their faults.
+int CauseTroubleElsewhere(SimWorld* world) {
+  Chance chance(world->setup().seed * 2);
+  if (world->setup().scenario != v1::SCENARIO_ROLLOUT || !chance.Percent(15)) return 0;
+  const std::string node = absl::StrCat("node-0", 1 + chance.Below(world->setup().nodes));
+  const bool is_edit = chance.Percent(30);
+  world->events().After(chance.Between(absl::Seconds(5), absl::Seconds(60)), [world, node, is_edit] {
+    if (!is_edit) return world->CrashUntouchedInstance(node);
+    Note(world, "somebody edits the cluster's configuration");
+    world->cluster().configuration_digest = "ed17";
+  });
   return 1;
 }
 
@@ -394,6 +413,7 @@ int PlanFaults(SimWorld* world) {
   }
   faults += BreakOthers(world);
   faults += MisleadWeakCheck(world);
+  faults += CauseTroubleElsewhere(world);
   return faults;
 }
 

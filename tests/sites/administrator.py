@@ -94,6 +94,7 @@ class Administrator:
         if not self._site.pauses_for or not re.search(self._site.pauses_for, " ".join(answer.text.split())):
             return answer
         self.has_seen_pause = True
+        # If the problem was over by then, the rollout has gone on by itself, and `status` names no command.
         resume = re.search(r"next: (jettyfleet rollout resume \S+)", self.types("jettyfleet", "status").text)
         watch = resume and re.search(r"follow it: (.+)", self.types(*resume[1].split()).text)
         return self.types(*watch[1].split()) if watch else answer

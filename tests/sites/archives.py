@@ -22,6 +22,8 @@ if (now > next && now < began + 60000 && request.getRemoteAddr().equals(request.
   System.err.println("delaying a health check");
   Thread.sleep(2500);
 } %>"""
+NOT_READY = """<%! final long ready = System.currentTimeMillis() + {seconds}000L; %><%
+if (System.currentTimeMillis() < ready) response.setStatus(503); %>"""
 AT_START = """<servlet><servlet-name>first</servlet-name><jsp-file>/first.jsp</jsp-file>
 <load-on-startup>1</load-on-startup></servlet>"""
 CONNECTS = f'new java.net.Socket("ops-01", {DATABASE_PORT}).close();'
@@ -39,6 +41,8 @@ def release(application: Application, version: str) -> bytes:
     if application.slow_health_checks:
         is_updated = f'new java.io.File("{DONE}").exists()' if version.startswith("1.") else "true"
         files["health.jsp"] += f"<% if ({is_updated}) {{ %>{SLOW_HEALTH_CHECKS}<% }} %>".encode()
+    if application.not_ready_seconds and not version.startswith("1."):
+        files["health.jsp"] += NOT_READY.format(seconds=application.not_ready_seconds).encode()
     if application.login:
         files["index.jsp"] = (
             PAGE.format(session="true") + f'<% response.sendRedirect("{application.login}"); %>'

@@ -53,6 +53,7 @@ class Application:
     page_ms: int = 0
     cold_requests: int = 0  # So many first requests for the start page are slow.
     slow_health_checks: bool = False  # Some of the agent's checks time out after a later release or a task.
+    not_ready_seconds: int = 0  # The health page of a release after the first one answers 503 for so long.
     migration_seconds: int = 0  # A release after the first one needs this much longer to start.
     needs_database: bool = False  # A later release fails to start without it, and so does `orders.jsp` of any release.
     same_times: bool = False  # all entries of all releases have one time, as reproducible builds make them

@@ -14,6 +14,7 @@
 #include "coordinator/rolling/fault/fault_effect.h"
 #include "coordinator/rolling/interface/step.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/node/failure_cleanup.h"
 #include "coordinator/rolling/node/keep_out.h"
@@ -61,8 +62,7 @@ TaskState TaskStateOf(const NodeRun& run, absl::Time wait_until, const StepConte
 // are none if the operation has not changed the node, unless a test has begun there.
 std::vector<Application> ApplicationsToTest(const NodeRun& run, const StepContext& context) {
   const Operation& operation = context.op;
-  const bool is_changed = MayHaveChanged(operation, run.node) || TaskBegan(operation, run.node);
-  if (!is_changed && !run.entered.contains(v1::NODE_STEP_LB_READY)) return {};
+  if (!IsChanged(operation, run.node) && !run.entered.contains(v1::NODE_STEP_LB_READY)) return {};
   std::vector<Application> applications = ApplicationsOn(operation, context.view, run);
   std::erase_if(applications, [&](const Application& application) {
     return !SeenOf(run, application).instance_went_to.empty() ||
@@ -78,18 +78,19 @@ bool HasFailedSmokeTest(const NodeRun& run, const StepContext& context) {
   });
 }
 
-// Returns true if the node was changed, and has failed in Pacemaker or has not passed its tests in time.
-bool HasFailedVerification(const NodeRun& run, absl::Time wait_until, const StepContext& context) {
+// Returns true if the node was changed, and has failed its tests or has not passed them in time.
+bool IsUnfitForClients(const NodeRun& run, absl::Time wait_until, const StepContext& context) {
   const Operation& operation = context.op;
+  const v1::Consequence::HeldNode* const held = FindHeldNode(operation, run.node);
   const bool is_late = context.now >= wait_until;
-  if (HasFailedCheckBeforeUndrain(operation, run.node) || HasFailedSmokeTest(run, context) ||
+  if ((held != nullptr && !HasFailedWithClients(held->cause())) || HasFailedSmokeTest(run, context) ||
       (is_late && !ApplicationsToTest(run, context).empty()))
     return true;
-  if (!MayHaveChanged(operation, run.node) || !operation.policy.runs_smoke_tests()) return false;
+  if (!IsChanged(operation, run.node) || !operation.policy.changes_nodes || !HadInstance(operation, run)) return false;
   const bool has_timed_out = is_late || operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
-  const bool has_failed = context.dc != nullptr && context.resource != nullptr &&
-                          !FailuresOf(context.dc->report.cluster(), *context.resource, run.node).empty();
-  return has_failed || (has_timed_out && !run.HasReached(v1::NODE_STEP_HTTP_READY));
+  const bool has_failed =
+      context.resource != nullptr && !FailuresSinceChange(operation, context.view, run, *context.resource).empty();
+  return has_failed || (has_timed_out && !run.HasReached(v1::NODE_STEP_HTTP_READY) && run.instance_went_to.empty());
 }
 
 // Returns true if the node was in quarantine when its turn came, and the operation has stopped before it could cure it.
@@ -111,15 +112,15 @@ bool IsLastResort(const NodeRun& run, const StepContext& context) {
   return context.resource != nullptr && IsNeededAsLastResort(context.view, *context.resource, run.node);
 }
 
-bool HasToStayOut(const NodeRun& run, absl::Time wait_until, const StepContext& context) {
+// A node that has failed with clients is not decided here: the step `withdraw_held_nodes` has kept it out by now,
+// unless `min_serving` needs it.
+bool IsUnreadyToReturn(const NodeRun& run, absl::Time wait_until, const StepContext& context) {
   const Operation& operation = context.op;
   if (IsKeptOut(operation, run.node) || IsStillQuarantined(run, context)) return true;
   if (StillAwaitsRollback(run, operation)) return !IsLastResort(run, context);
-  if (HasFailedVerification(run, wait_until, context)) {
-    // Clients that have no other node are better off with this one, unless a rollback is about to stop it anyway.
-    return MayBeLeftForRollback(operation, run) || !IsLastResort(run, context);
-  }
-  return IsReleaseSuspect(operation) && MayHaveChanged(operation, run.node) && CanOthersTakeOver(run, context);
+  // Clients that have no other node are better off with this one, unless a rollback is about to stop it anyway.
+  return IsUnfitForClients(run, wait_until, context) &&
+         (AwaitsRollback(operation, run.node) || !IsLastResort(run, context));
 }
 
 CleanupPlan PlanCleanup(const NodeRun& run, const StepContext& context) {
@@ -128,7 +129,7 @@ CleanupPlan PlanCleanup(const NodeRun& run, const StepContext& context) {
                     FromProto(context.op.spec.step_deadline());
   plan.task = TaskStateOf(run, plan.wait_until, context);
   plan.wait_until += TimeForSmokeTests(context.op, run.node);
-  plan.stays_out = plan.task == TaskState::kRunning || HasToStayOut(run, plan.wait_until, context);
+  plan.stays_out = plan.task == TaskState::kRunning || IsUnreadyToReturn(run, plan.wait_until, context);
   return plan;
 }
 
@@ -172,8 +173,8 @@ StepResult AwaitInstanceAndClearFaultFailures(const NodeRun& run, const CleanupP
   const Operation& operation = context->op;
   // If the operation stopped because a repaired node did not serve by its deadline, that node is not waited for a
   // second time.
-  const bool repair_timed_out =
-      HasRepairFailed(operation) && operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
+  const bool repair_timed_out = run.health == v1::NODE_HEALTH_SICK && !run.HasReached(v1::NODE_STEP_HTTP_READY) &&
+                                operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
   if (plan.task == TaskState::kRunning || repair_timed_out || context->now >= plan.wait_until) {
     return StepResult::Done();
   }
@@ -206,7 +207,7 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   // The operation may have stopped because the DC was lost, so every node is asked which node is the DC now.
   context->AskAllNodes(Reach::Fact::kCluster, kClusterPoll);
   // Whether a node that fails its tests may stay out depends on the other nodes' servers.
-  if (operation.policy.runs_smoke_tests()) context->LookAtServers(kGatePoll);
+  if (operation.policy.changes_nodes) context->LookAtServers(kGatePoll);
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {

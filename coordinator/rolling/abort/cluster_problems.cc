@@ -1,6 +1,7 @@
 #include "coordinator/rolling/abort/cluster_problems.h"
 
 #include <set>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -11,6 +12,7 @@
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/serving.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/repair/repair.h"
 
@@ -34,16 +36,23 @@ bool IsExpectedToLeaveCluster(const Operation& operation, const NodeVisit& run, 
   return node == run.node && run.step >= v1::NODE_STEP_ACT && operation.policy.node_may_leave_cluster();
 }
 
-// Describes a node whose own agent reports that it has lost quorum or left the cluster unexpectedly, or returns "".
-std::string QuorumProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {
+void KeepFirst(std::string problem, std::string* first) {
+  if (first->empty()) *first = std::move(problem);
+}
+
+// Adds the nodes whose own agents report that they have lost quorum or left the cluster unexpectedly. A member without
+// quorum means a partition, whose CIB may win later, so that is fatal on any node.
+void AddQuorumProblems(const Operation& operation, const ClusterView& view, const NodeVisit& run,
+                       ClusterProblems* problems) {
   for (const auto& [name, host] : view.nodes) {
     if (!host.connected || IsExpectedToLeaveCluster(operation, run, name) || WasOfflineAtBaseline(operation, run, name))
       continue;
     const v1::ClusterFact& fact = host.report.cluster();
-    if (fact.quorum().quorate() == v1::ANSWER_NO) return absl::StrCat("node ", name, " has lost quorum");
-    if (fact.connected() == v1::ANSWER_NO) return absl::StrCat("node ", name, " left the cluster");
+    const bool has_left = fact.connected() == v1::ANSWER_NO;
+    std::string* const kind = has_left && name != run.node ? &problems->elsewhere : &problems->fatal;
+    if (fact.quorum().quorate() == v1::ANSWER_NO) KeepFirst(absl::StrCat("node ", name, " has lost quorum"), kind);
+    if (has_left) KeepFirst(absl::StrCat("node ", name, " left the cluster"), kind);
   }
-  return "";
 }
 
 // Describes an unexpected status that the DC reports for `node`, such as unclean, offline or standby, or returns "".
@@ -65,8 +74,10 @@ std::string NodeStatusProblem(const Operation& operation, const ClusterView& vie
   return "";
 }
 
-std::string DescribeUnexpectedResourceFailure(const Operation& operation, const ClusterView& view,
-                                              const v1::ClusterFact& fact, const NodeVisit& run) {
+void AddUnexpectedResourceFailures(const Operation& operation, const ClusterView& view, const v1::ClusterFact& fact,
+                                   const NodeVisit& run, ClusterProblems* problems) {
+  // The gate of a rollout accepts some earlier failures, which only the baseline can tell from new ones.
+  if (operation.policy.changes_nodes && run.step == v1::NODE_STEP_BASELINE && !run.audit_baseline.has_value()) return;
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
   std::vector<const v1::FailureFact*> expected;
   if (resource != nullptr && run.step >= v1::NODE_STEP_ACT) {
@@ -74,9 +85,14 @@ std::string DescribeUnexpectedResourceFailure(const Operation& operation, const 
   }
   for (const v1::FailureFact& failure : fact.failures()) {
     const bool is_unrelated = IsOthersProbe(view, fact, failure) || IsOfOthers(operation, view, fact, failure);
-    if (!is_unrelated && !absl::c_linear_search(expected, &failure)) return DescribeFailure(failure);
+    if (is_unrelated || absl::c_linear_search(expected, &failure)) continue;
+    if (operation.policy.changes_nodes && IsFailureFromBeforeTurn(run, failure)) continue;
+    // A failure on the node itself is no reason to stop before it was taken out. After its change, the failures of its
+    // applications are evidence, which the stop conditions look for first.
+    const bool is_fatal =
+        failure.node() == run.node && !ActAttempts(operation, run).empty() && run.step <= v1::NODE_STEP_LEAVE;
+    KeepFirst(DescribeFailure(failure), is_fatal ? &problems->fatal : &problems->elsewhere);
   }
-  return "";
 }
 
 // Counts the peers that are not known to be down. An instance is down if its health check fails, or if neither the DC
@@ -95,40 +111,36 @@ std::string NameUnhealthyPeers(const Peers& peers) {
 
 }  // namespace
 
-std::string ClusterProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {
-  if (std::string problem = QuorumProblem(operation, view, run); !problem.empty()) return problem;
+ClusterProblems FindClusterProblems(const Operation& operation, const ClusterView& view, const NodeVisit& run) {
+  ClusterProblems problems;
+  AddQuorumProblems(operation, view, run, &problems);
   const HostView* const dc = DcView(view);
-  if (dc == nullptr) return "";
+  if (dc == nullptr) return problems;
   const v1::ClusterFact& fact = dc->report.cluster();
   for (const v1::ClusterNodeFact& node : fact.nodes()) {
-    if (std::string problem = NodeStatusProblem(operation, view, run, node); !problem.empty()) return problem;
+    KeepFirst(NodeStatusProblem(operation, view, run, node),
+              node.name() == run.node ? &problems.fatal : &problems.elsewhere);
   }
-  if (fact.maintenance_mode()) return kMaintenanceModeProblem;
+  if (fact.maintenance_mode()) KeepFirst(kMaintenanceModeProblem, &problems.fatal);
   // A catch-up stops no instance, so a failed action is no reason to keep one more node from serving.
-  return operation.policy.affects_clients ? DescribeUnexpectedResourceFailure(operation, view, fact, run) : "";
+  if (operation.policy.affects_clients) AddUnexpectedResourceFailures(operation, view, fact, run, &problems);
+  return problems;
 }
 
-std::string RepairedNodeProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {
+std::string RepairedNodeProblem(const ClusterView& view, const NodeVisit& run) {
   const HostView* const host = ConnectedNode(view, run.node);
   if (host != nullptr && host->report.cluster().quorum().quorate() == v1::ANSWER_NO) {
     return absl::StrCat("node ", run.node, " has lost quorum");
   }
   const HostView* const dc = DcView(view);
-  const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  if (dc == nullptr || resource == nullptr) return "";
+  if (dc == nullptr) return "";
   const v1::ClusterFact& fact = dc->report.cluster();
   if (const v1::ClusterNodeFact* const node = FindMember(fact.nodes(), run.node)) {
     if (node->unclean()) return absl::StrCat("node ", run.node, " is unclean");
     if (IsAway(fact, run.node))
       return absl::StrCat("node ", run.node, " went offline, into standby or into maintenance");
   }
-  if (fact.maintenance_mode()) return kMaintenanceModeProblem;
-  // Failed actions count only from the end of the node's eviction on, because the repair has cleared the earlier ones
-  // by then.
-  if (run.step < v1::NODE_STEP_RESTORE || dc->fresh.cluster < run.Entered(v1::NODE_STEP_RESTORE)) return "";
-  const std::vector<const v1::FailureFact*> failures = FailuresOf(fact, *resource, run.node);
-  if (failures.empty()) return "";
-  return absl::StrCat(DescribeFailure(*failures.front()), " with the archive that this operation installed");
+  return fact.maintenance_mode() ? kMaintenanceModeProblem : "";
 }
 
 std::string CapacityProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run) {

@@ -11,13 +11,19 @@
 
 namespace jettyfleet {
 
-// Describes a lost quorum, a node that has left or was put into standby or maintenance, or a failed resource action
-// that the operation did not cause. Returns "" if there is none.
-std::string ClusterProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run);
+struct ClusterProblems {
+  // This is a lost quorum, maintenance mode, or trouble on the node that is being worked on.
+  std::string fatal;
+  // Another node has left, was put into standby or maintenance, or has a failed action.
+  std::string elsewhere;
+};
+
+// Finds what has changed for the worse since the node's turn began, and was not caused by the operation.
+ClusterProblems FindClusterProblems(const Operation& operation, const ClusterView& view, const NodeVisit& run);
 
 // Describes trouble on the node that is being repaired, or a cluster in maintenance mode, or returns "". Unlike
-// ClusterProblem it ignores other nodes, because their trouble is what the repair is meant to end.
-std::string RepairedNodeProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run);
+// FindClusterProblems it ignores other nodes, because their trouble is what the repair is meant to end.
+std::string RepairedNodeProblem(const ClusterView& view, const NodeVisit& run);
 
 // Describes an application on the node that has fewer than `min_serving` instances on other nodes, or returns "".
 std::string CapacityProblem(const Operation& operation, const ClusterView& view, const NodeVisit& run);

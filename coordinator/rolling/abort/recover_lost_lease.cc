@@ -10,11 +10,14 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/rotation.h"
+#include "coordinator/rolling/node/smoke_run.h"
 #include "coordinator/rolling/repair/repair.h"
+#include "coordinator/rolling/smoke/smoke_progress.h"
 #include "coordinator/rolling/steps/mark_release.h"
 #include "coordinator/rolling/steps/switch_release.h"
 
@@ -23,6 +26,7 @@ namespace {
 
 constexpr char kLostLeaseRemark[] =
     "the node's lease had expired, or was about to expire, when the coordinator came back";
+constexpr char kPostponedRemark[] = "the node returns to service because of trouble elsewhere";
 
 // Returns when the last removal of the node's eviction or bans from the CIB ended, or when the coordinator resumed if
 // that is later.
@@ -35,11 +39,20 @@ absl::Time CibLeasesUndoneAt(const NodeRun& run, const Operation& operation) {
   return at;
 }
 
+// Returns true if a restart has evicted the node, which may then run with another configuration.
+bool IsRestartUnderWay(const NodeRun& run, const Operation& operation) {
+  return !operation.policy.changes_release() && IsChanged(operation, run.node);
+}
+
 StepResult ReturnHealthyNodeToRotation(const NodeRun& run, const HostView& host, absl::Time since,
                                        StepContext* context) {
   context->Ask(host, Reach::Fact::kHttp, kHttpPoll, since);
   const bool serves = host.fresh.http >= since && HttpHealthy(host, *context->resource) == v1::ANSWER_YES;
   if (!serves && HadInstance(context->op, run)) return StepResult::Waiting("the node to serve again");
+  if (IsRestartUnderWay(run, context->op)) {
+    if (!run.HasReached(v1::NODE_STEP_HTTP_READY)) return context->RecordMilestone(run.node, v1::NODE_STEP_HTTP_READY);
+    RETURN_UNLESS_DONE(RunSmokeTest(run, ApplicationsOf(context->op, context->view).front(), context));
+  }
   return ReturnAllApplicationsToRotation(run, context);
 }
 
@@ -70,17 +83,27 @@ absl::Time LostLeaseDeadlineAt(const NodeRun& run, const StepContext& context) {
   if (const IssuedAction* const last = context.op.LastAttempt(SwitchPurpose(context.op, run.node))) {
     since = std::max(since, last->ended ? last->ended_at : last->ReplyDeadline());
   }
-  return since + timeout;
+  return since + timeout + TimeForSmokeTests(context.op, run.node);
 }
 
-std::string ExplainLostLease(const NodeRun&, const StepContext&) {
-  return "its lease expired while the coordinator was unavailable, and the node did not return to service";
+std::string ExplainLostLease(const NodeRun& run, const StepContext&) {
+  return run.HasReached(v1::NODE_STEP_POSTPONED)
+             ? "it was postponed because of trouble elsewhere, and did not return to service"
+             : "its lease expired while the coordinator was unavailable, and the node did not return to service";
 }
 
 }  // namespace
 
 StepResult RecoverFromLostLease(const NodeRun& run, StepContext* context) {
   context->WatchCluster();
+  const bool is_postponed = run.HasReached(v1::NODE_STEP_POSTPONED);
+  const char* const remark = is_postponed ? kPostponedRemark : kLostLeaseRemark;
+  if (run.step == v1::NODE_STEP_BASELINE) {
+    return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_WAITING, remark)});
+  }
+  if (IsRestartUnderWay(run, context->op) && run.HasReached(v1::NODE_STEP_LEAVE) && !run.was_broken()) {
+    return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_RESTORE, remark)});
+  }
   // A node that starts over gets clients without a smoke test, so it must be known to have its old release.
   RETURN_UNLESS_DONE(ResolveUnansweredSwitch(run, context));
   if (IsInPlace(context->op, run.node)) {
@@ -88,16 +111,19 @@ StepResult RecoverFromLostLease(const NodeRun& run, StepContext* context) {
     // Pacemaker will not start Jetty here.
     RETURN_UNLESS_DONE(kSwitchReleaseStep.run(run, context));
     RETURN_UNLESS_DONE(kMarkReleaseStep.run(run, context));
-    return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_RESTORE, kLostLeaseRemark)});
+    return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_RESTORE, remark)});
   }
   RETURN_UNLESS_DONE(PursueCibUndo(run.node, context));
   const HostView* const host = ConnectedNode(context->view, run.node);
   if (host == nullptr || context->resource == nullptr) return StepResult::Waiting("the node's agent to connect");
-  const absl::Time since = CibLeasesUndoneAt(run, context->op);
-  RETURN_UNLESS_DONE(run.health == v1::NODE_HEALTH_SICK ? ReturnBrokenNodeToRotation(run, *host, since, context)
-                                                        : ReturnHealthyNodeToRotation(run, *host, since, context));
+  const absl::Time since = std::max(CibLeasesUndoneAt(run, context->op), run.Reached(v1::NODE_STEP_POSTPONED));
+  // A restart may have cured the node, which then needs its smoke test like any other.
+  const bool may_be_down = (run.health == v1::NODE_HEALTH_SICK || (is_postponed && run.was_broken())) &&
+                           !IsRestartUnderWay(run, context->op);
+  RETURN_UNLESS_DONE(may_be_down ? ReturnBrokenNodeToRotation(run, *host, since, context)
+                                 : ReturnHealthyNodeToRotation(run, *host, since, context));
   RETURN_UNLESS_DONE(PursueAddressUndo(run.node, context));
-  return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_WAITING, kLostLeaseRemark)});
+  return StepResult::Move({MakeStateTransition(run.node, v1::NODE_STEP_WAITING, remark)});
 }
 
 const StepDeadline kLostLeaseDeadline = {

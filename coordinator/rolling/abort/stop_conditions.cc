@@ -7,11 +7,18 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/result_codes.h"
+#include "common/stop_rules.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
+#include "coordinator/fleet/peers.h"
 #include "coordinator/rolling/abort/action_problems.h"
 #include "coordinator/rolling/abort/cluster_problems.h"
+#include "coordinator/rolling/abort/consequence.h"
 #include "coordinator/rolling/alerts/alert_rules.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
+#include "coordinator/rolling/model/node_task.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/traffic/budget.h"
 
@@ -21,20 +28,6 @@ namespace {
 // Returns a failure with `problem` as its reason, or Done if `problem` is empty.
 StepResult FailIfProblem(v1::ResultCode code, const std::string& problem) {
   return problem.empty() ? StepResult::Done() : StepResult::Failed(code, problem);
-}
-
-// Returns true if a failure of the entire site, such as that of a database, can lead to a stop with this code.
-bool MayFollowFromSiteProblem(v1::ResultCode code) {
-  switch (CauseOf(code)) {
-    case v1::StopRequested::CAUSE_GATE:
-    case v1::StopRequested::CAUSE_CLUSTER:
-    case v1::StopRequested::CAUSE_AUDIT:
-    case v1::StopRequested::CAUSE_SMOKE_TEST:
-    case v1::StopRequested::CAUSE_ACTION_FAILED:
-      return code != v1::RESULT_CODE_UNHEALTHY_DURING_BAKE;
-    default:
-      return code == v1::RESULT_CODE_DEADLINE_MISSED;
-  }
 }
 
 // Returns a disturbance during the start of a node that has not been returned to its clients since, or null.
@@ -52,14 +45,59 @@ const SiteDisturbance* DisturbanceOfStart(const std::string& node, const StepCon
   return nullptr;
 }
 
+// Fails if Pacemaker has recorded a failed action of an application on a node since that node's change.
+StepResult CheckChangedNode(const NodeRun& run, const StepContext& context) {
+  for (const Application& application : ApplicationsOn(context.op, context.view, run)) {
+    const auto failures = FailuresSinceChange(context.op, context.view, run, *application.resource);
+    if (failures.empty()) continue;
+    const bool has_served = SeenOf(run, application).HasReached(v1::NODE_STEP_LB_READY);
+    return StepResult::Failed(has_served ? v1::RESULT_CODE_UNHEALTHY_DURING_BAKE : v1::RESULT_CODE_START_FAILED,
+                              DescribeFailure(*failures.front()))
+        .WithNode(run.node);
+  }
+  return StepResult::Done();
+}
+
+// A rollout returns the node to its clients and waits for the trouble to end. Any other operation stops.
+StepResult PostponeOrFail(const NodeRun& run, const std::string& problem, StepContext* context) {
+  if (problem.empty() || run.HasReached(v1::NODE_STEP_POSTPONED)) return StepResult::Done();
+  if (MayPostpone(context->op, run)) return context->RecordPostponement(run.node, problem);
+  return StepResult::Failed(v1::RESULT_CODE_CLUSTER_CHANGED, problem);
+}
+
+// Returns true if peers that fail their health check get a moment to recover. They get none if a load balancer has
+// noticed too and the drained node could serve in their place.
+bool AreFailingPeersExcused(const NodeRun& run, const StepContext& context) {
+  if (context.now >= context.input.traffic.failing_peers_excused_until) return false;
+  if (context.resource == nullptr) return true;
+  const Peers all = CountPeers(context.view, *context.resource, {});
+  return !all.healthy.contains(run.node) || all.broken.empty();
+}
+
+StepResult CheckCluster(const NodeRun& run, StepContext* context) {
+  const Operation& operation = context->op;
+  if (IsNodeUnderRepair(operation, run.node)) {
+    return FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, RepairedNodeProblem(context->view, run));
+  }
+  const ClusterProblems problems = FindClusterProblems(operation, context->view, run);
+  RETURN_UNLESS_DONE(FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, problems.fatal));
+  // Once the node's instance is being stopped, it is back soonest by going on.
+  const bool goes_on = operation.policy.changes_nodes &&
+                       absl::c_any_of(operation.UnderWay(),
+                                      [&](const NodeRun* member) { return !ActAttempts(operation, *member).empty(); });
+  return goes_on ? StepResult::Done() : PostponeOrFail(run, problems.elsewhere, context);
+}
+
 }  // namespace
 
 v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code, std::string reason,
                                     const StepContext& context) {
   const TrafficView& traffic = context.input.traffic;
   const SiteDisturbance* const of_start = DisturbanceOfStart(node, context);
-  const bool is_inconclusive =
-      (traffic.site_problem.has_value() || of_start != nullptr) && MayFollowFromSiteProblem(code);
+  // During a rollback, the release that is being removed may be the site's problem.
+  const bool is_inconclusive = (traffic.site_problem.has_value() || of_start != nullptr) &&
+                               StopRuleOf(code).may_follow_from_site_problem &&
+                               context.op.policy.release != Policy::Release::kPrevious;
   if (is_inconclusive && code != v1::RESULT_CODE_SITE_PROBLEM && context.op.Touched()) {
     absl::StrAppend(&reason, "; the entire site had a problem ",
                     traffic.site_problem.has_value() ? "at the time: " + traffic.site_problem->symptom
@@ -69,8 +107,11 @@ v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code
   stop.set_node(node);
   stop.set_during_site_problem(is_inconclusive);
   for (const v1::RealTrafficReport& report : traffic.real_traffic) {
-    if (report.code() == code) stop.add_worse_nodes(report.node());
+    if (report.code() == code && !absl::c_linear_search(stop.worse_nodes(), report.node())) {
+      stop.add_worse_nodes(report.node());
+    }
   }
+  *stop.mutable_consequence() = DecideConsequence(stop, context.op, context.view, traffic, context.now);
   return stop;
 }
 
@@ -89,6 +130,9 @@ StepResult CheckOperationStopConditions(const StepContext& context) {
     RETURN_UNLESS_DONE(
         FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, DisabledProblem(context.view, operation.spec.resource())));
   }
+  if (operation.policy.changes_nodes) {
+    for (const NodeRun& run : operation.visits) RETURN_UNLESS_DONE(CheckChangedNode(run, context));
+  }
   RETURN_UNLESS_DONE(
       FailIfProblem(v1::RESULT_CODE_ALERT_FIRED, NewAlertProblem(operation, context.view, context.input.stop_on)));
   // Requests that fail before the first gate count once it has opened, since the gate can often name their cause.
@@ -101,22 +145,21 @@ StepResult CheckOperationStopConditions(const StepContext& context) {
                        OverspentBudget(operation, context.view.description, context.input.traffic).value_or(""));
 }
 
-StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& context) {
-  const Operation& operation = context.op;
+StepResult CheckNodeStopConditions(const NodeRun& run, StepContext* context) {
+  const Operation& operation = context->op;
   // While the node is in GATE, the precheck looks for cluster problems itself and has its own messages.
   if (run.step < v1::NODE_STEP_BASELINE) return StepResult::Done();
-  const bool is_repair = IsNodeUnderRepair(operation, run.node);
-  RETURN_UNLESS_DONE(
-      FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, is_repair ? RepairedNodeProblem(operation, context.view, run)
-                                                               : ClusterProblem(operation, context.view, run)));
+  RETURN_UNLESS_DONE(CheckCluster(run, context));
   if (run.step < v1::NODE_STEP_DRAIN) return StepResult::Done();
   RETURN_UNLESS_DONE(FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, ClockProblem(operation)));
   RETURN_UNLESS_DONE(FailIfProblem(v1::RESULT_CODE_ACTION_FAILED, FailedActionProblem(operation, run)));
   // `min_serving` is not enforced for a node that is being repaired or gets a missed release, because it was not
-  // counted as serving.
-  const bool takes_capacity = !is_repair && operation.policy.affects_clients && run.step <= v1::NODE_STEP_LEAVE;
-  if (!takes_capacity || context.now < context.input.traffic.failing_peers_excused_until) return StepResult::Done();
-  return FailIfProblem(v1::RESULT_CODE_CLUSTER_CHANGED, CapacityProblem(operation, context.view, run));
+  // counted as serving. A node cannot be returned while its patch night's task runs.
+  const bool can_give_way = !IsNodeUnderRepair(operation, run.node) && operation.policy.affects_clients &&
+                            run.step <= v1::NODE_STEP_LEAVE &&
+                            !(operation.policy.changes_nodes && TaskBegan(operation, run.node));
+  if (!can_give_way || AreFailingPeersExcused(run, *context)) return StepResult::Done();
+  return PostponeOrFail(run, CapacityProblem(operation, context->view, run), context);
 }
 
 }  // namespace jettyfleet

@@ -10,17 +10,17 @@
 
 namespace jettyfleet {
 
-// Returns the record of a stop, which says whether the comparison of the nodes blames some of them or the entire site.
+// Returns the record of a stop, with its consequence.
 v1::StopRequested MakeOperationStop(const std::string& node, v1::ResultCode code, std::string reason,
                                     const StepContext& context);
 
-// Fails on an operator's abort, a lease that somebody else has changed in the CIB, a disabled resource, a node that is
-// worse than the others, or an exceeded error budget.
+// Fails on an operator's abort, a lease that somebody else has changed in the CIB, a disabled resource, a changed node
+// that has failed or is worse than the others, or an exceeded error budget.
 StepResult CheckOperationStopConditions(const StepContext& context);
 
 // Fails if the cluster has changed for the worse since the node passed its precheck, or if an action on the node has
-// failed.
-StepResult CheckNodeStopConditions(const NodeRun& run, const StepContext& context);
+// failed. A rollout postpones the node instead if the trouble is elsewhere.
+StepResult CheckNodeStopConditions(const NodeRun& run, StepContext* context);
 
 }  // namespace jettyfleet
 

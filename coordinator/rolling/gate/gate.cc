@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
@@ -22,6 +23,7 @@
 #include "coordinator/rolling/gate/unmanaged.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/repair/repair.h"
 
 namespace jettyfleet {
@@ -153,6 +155,14 @@ class Gate : private GateParts {
     return op_.policy.runs_task && started.count(standby) == 0 && is_spared;
   }
 
+  // Pacemaker keeps a failed monitor on record after it has restarted the instance, which the other checks look at. The
+  // nodes that an earlier part of the rollout has updated are not elsewhere.
+  bool IsPastTroubleElsewhere(const v1::FailureFact& failure) const {
+    const bool may_have_change =
+        op_.spec.rollout().has_continues() && !absl::c_linear_search(op_.nodes, failure.node());
+    return WaitsForTroubleElsewhere(op_) && failure.operation() == "monitor" && !may_have_change;
+  }
+
   void JudgeCluster() {
     JudgePacemaker();
     WaitForRest();
@@ -160,7 +170,7 @@ class Gate : private GateParts {
     // not ours to judge.
     for (const v1::FailureFact& failure : Fact().failures()) {
       if (IsOthersProbe(view_, Fact(), failure)) continue;
-      if (IsOfOthers(op_, view_, Fact(), failure)) continue;
+      if (IsOfOthers(op_, view_, Fact(), failure) || IsPastTroubleElsewhere(failure)) continue;
       Refuse(v1::RESULT_CODE_FAILED_RESOURCE_ACTION,
              absl::StrCat("failed action ", failure.operation(), " of ", failure.resource(), " on ", failure.node(),
                           "; find the cause; ", "'jettyfleet check ", view_.cluster,

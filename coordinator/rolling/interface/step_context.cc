@@ -30,6 +30,13 @@ StepResult StepContext::RecordOpenConnections(const std::string& node, uint32_t 
   return StepResult::Recorded("the connections that are still open");
 }
 
+StepResult StepContext::RecordPostponement(const std::string& node, const std::string& why) {
+  v1::MilestoneReached* const reached = Record(why).mutable_milestone_reached();
+  reached->set_node(node);
+  reached->set_step(v1::NODE_STEP_POSTPONED);
+  return StepResult::Recorded("that the node is postponed");
+}
+
 StepResult StepContext::RecordPlan(const v1::NodesPlanned& plan) {
   *Record("the nodes that run an instance, the DC last").mutable_nodes_planned() = plan;
   return StepResult::Recorded("the list of nodes");

@@ -50,6 +50,8 @@ class StepContext : public Reach {
                                      const std::string& moved_to = "");
   // Records that the drain of `node` has given up on `count` connections.
   StepResult RecordOpenConnections(const std::string& node, uint32_t count);
+  // Ends the node's turn because of trouble elsewhere. It is returned to its clients, and starts over.
+  StepResult RecordPostponement(const std::string& node, const std::string& why);
   StepResult RecordPlan(const v1::NodesPlanned& plan);
   StepResult RecordBaseline(const std::string& node, const v1::AuditBaseline& baseline);
   StepResult RecordPrediction(const std::string& node, const v1::PredictedTransition& predicted);

@@ -88,6 +88,8 @@ struct Operation : ActBook {
 
   // The step `plan_nodes` sets this flag, and fills in `nodes`, `instance_nodes`, `absent_nodes` and `others`.
   bool planned = false;
+  // The nodes are planned again if one returns during the preparation.
+  int plans = 0;
   // The operation has to work on these nodes.
   std::vector<std::string> nodes;
   // These nodes ran an instance when the operation was planned.
@@ -102,6 +104,9 @@ struct Operation : ActBook {
   std::vector<NodeRun> visits;
   // This has an entry for each node on which a switch of the release was requested.
   std::map<std::string, ReleaseSwitch> switches;
+  // This counts for each node how often trouble elsewhere has ended its turn.
+  std::map<std::string, int> postponements;
+  // The stop always has a consequence.
   std::optional<v1::StopRequested> stop;
   std::optional<v1::AlertBaselineTaken> alert_baseline;
   std::optional<v1::AlertsUnwatched> alerts_unwatched;

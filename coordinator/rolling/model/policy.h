@@ -48,10 +48,11 @@ struct Policy {
   enum class Repairs { kNoNode, kBrokenNodes, kEveryNode };
   Repairs repairs = Repairs::kNoNode;
 
-  // This setting says which nodes have to pass a smoke test. A node is suspect if it has or gets a release that has
-  // failed before.
-  enum class SmokeTests { kNoNode, kSuspectNodes, kEveryNode };
-  SmokeTests smoke_tests = SmokeTests::kNoNode;
+  // The operation is meant to change its nodes, by a release, a restart or a task. Each of them has to pass its tests
+  // before it gets clients, and trouble elsewhere in the cluster only delays the operation.
+  bool changes_nodes = false;
+  // The other nodes may have a faulty release, so the operation compares only errors, and hardly waits between nodes.
+  bool is_urgent = false;
 
   // The real traffic of each changed node is compared with that of the other nodes.
   bool compares_traffic = false;
@@ -73,7 +74,6 @@ struct Policy {
   bool tolerates_timeouts = false;
 
   bool changes_release() const { return release != Release::kUnchanged; }
-  bool runs_smoke_tests() const { return smoke_tests != SmokeTests::kNoNode; }
   bool node_may_leave_cluster() const { return may_fence || runs_task; }
 };
 

@@ -84,6 +84,11 @@ inline constexpr absl::Duration kLongestWarmUp = absl::Minutes(5);
 inline constexpr absl::Duration kShortestBake = absl::Seconds(3);
 // A rollout waits this long for the entire site to recover, and then pauses.
 inline constexpr absl::Duration kLongestSiteProblem = absl::Minutes(2);
+// By default it waits as long for other trouble that it has not caused, such as an agent that is away.
+inline constexpr absl::Duration kDefaultTroubleDeadline = kLongestSiteProblem;
+// A rollback that a person has started watches its first node for this long, because the release that it restores may
+// no longer work.
+inline constexpr absl::Duration kFirstBakeOfRollback = absl::Seconds(5);
 // A bake time is extended by at most this, to get enough real requests or to settle a suspicion.
 inline constexpr absl::Duration kLongerForRealTraffic = absl::Minutes(2);
 // This shorter extension applies if most faults would have shown already, or could only affect one node.

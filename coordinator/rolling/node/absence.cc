@@ -59,12 +59,13 @@ bool HasLostHold(const Operation& operation, const NodeVisit& visit, const Clust
 }
 
 bool IsHoldOver(const Operation& operation, const NodeVisit& visit, const ClusterView& view) {
+  if (visit.HasReached(v1::NODE_STEP_POSTPONED)) return visit.step <= v1::NODE_STEP_LEAVE;
   const bool is_held = visit.step >= v1::NODE_STEP_DRAIN && visit.step <= v1::NODE_STEP_LEAVE;
   return is_held && !TaskBegan(operation, visit.node) && HasLostHold(operation, visit, view);
 }
 
 absl::Time HeardAgainAt(const Operation& operation, const NodeVisit& visit, const ClusterView& view) {
-  absl::Time at = operation.resumed_at;
+  absl::Time at = std::max(operation.resumed_at, visit.Reached(v1::NODE_STEP_POSTPONED));
   for (const Lease& lease : LeasesOf(operation)) {
     if (lease.node == visit.node && EndedInSilence(operation, lease, view)) {
       at = std::max(at, HeardAgainAt(operation, lease, view));

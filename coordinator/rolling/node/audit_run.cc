@@ -1,6 +1,7 @@
 #include "coordinator/rolling/node/audit_run.h"
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -15,8 +16,10 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/limits/time_limits.h"
 #include "coordinator/rolling/audit/audit.h"
+#include "coordinator/rolling/audit/findings_elsewhere.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/node/leftover_survey.h"
 #include "coordinator/rolling/prediction/surprises.h"
 #include "coordinator/rolling/rollout/kept_out.h"
@@ -69,6 +72,12 @@ AuditExpectation ExpectedChangesSinceBaseline(const NodeRun& first, const Operat
     // is touched.
     is_after_baseline = is_after_baseline || run.Group() == first.Group();
     if (is_after_baseline) AddExpectedInstanceMoves(run, &expected);
+    if (operation.policy.changes_nodes && run.audit_baseline.has_value()) {
+      // What had failed on a node before its turn was reported by an earlier audit.
+      for (const v1::FailureFact& failure : run.audit_baseline->failures()) {
+        if (failure.node() == run.node) expected.failures.push_back(failure);
+      }
+    }
     const bool stays_out = KeepsAddressesAway(operation, view.description, run);
     for (const Lease& lease : LeasesOf(operation)) {
       const bool is_kept = lease.at_balancer() ? stays_out || IsKeptOut(operation, run.node)
@@ -112,7 +121,15 @@ absl::Time OldestReportTimeForAudit(absl::Time began, const Operation& operation
 absl::Duration TimeoutForUnknownFacts(OnFinding on_finding, const StepContext& context) {
   const absl::Duration usual = LimitsFor(context.view.description, {}).gate;
   if (on_finding == OnFinding::kOnlyRecord || context.op.is_stopped()) return usual;
-  return std::max(usual, FromProto(context.op.spec.gate_deadline()));
+  return std::max(usual, TroubleTimeout(context.op));
+}
+
+std::set<std::string> NodesOfLatestGroup(const Operation& operation) {
+  std::set<std::string> nodes;
+  for (const NodeRun& run : operation.visits) {
+    if (run.Group() == operation.visits.back().Group()) nodes.insert(run.node);
+  }
+  return nodes;
 }
 
 // Compares the cluster with the baseline of the node `first`, and writes the findings to `audit`. Returns Done when
@@ -126,8 +143,11 @@ StepResult CollectFindings(const NodeRun& first, const std::string& name, absl::
   }
   PollAuditFacts(survey, kAuditPoll, context);
   const AuditObservations observed{context->view, survey.since, LeftoversByNode(survey, *context)};
-  const std::vector<v1::AuditFinding> findings =
+  std::vector<v1::AuditFinding> findings =
       JudgeAudit(*first.audit_baseline, observed, ExpectedChangesSinceBaseline(first, context->op, context->view));
+  if (context->op.policy.changes_nodes && context->now >= began + kAuditSettle) {
+    AcceptFindingsElsewhere(NodesOfLatestGroup(context->op), &findings);
+  }
   audit->mutable_findings()->Assign(findings.begin(), findings.end());
   const v1::AuditFinding* const worst = WorstFinding(findings);
   if (worst == nullptr) return StepResult::Done();
@@ -156,7 +176,9 @@ StepResult RecordFindings(const v1::AuditEnded& audit, OnFinding on_finding, Ste
   if (const v1::AuditFinding* const worst = WorstFinding(findings)) {
     return StepResult::Failed(v1::RESULT_CODE_AUDIT_FAILED, DescribeFinding(*worst));
   }
-  if (audit.surprises().empty()) return recorded;
+  // A prediction does not hold once something else has changed the cluster.
+  if (audit.surprises().empty() || absl::c_any_of(findings, std::mem_fn(&v1::AuditFinding::is_elsewhere)))
+    return recorded;
   return StepResult::Failed(
       v1::RESULT_CODE_AUDIT_FAILED,
       absl::StrCat("Pacemaker did not behave as crm_simulate predicted: ", audit.surprises(0).text(),

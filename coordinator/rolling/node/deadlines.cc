@@ -12,6 +12,7 @@
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/node/first_start.h"
 #include "coordinator/rolling/node/return_wait.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
@@ -56,6 +57,10 @@ absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
   constexpr absl::Duration kMargin = absl::Seconds(1);
   absl::Time deadline = OwnRecoveryDeadline(run, context);
   if (run.step != v1::NODE_STEP_CLUSTER_IDLE) return deadline;
+  // Pacemaker may be busy with another node.
+  if (WaitsForTroubleElsewhere(context.op)) {
+    deadline = std::max(deadline, context.op.Since(run, v1::NODE_STEP_CLUSTER_IDLE) + TroubleTimeout(context.op));
+  }
   for (const NodeRun* const member : context.op.UnderWay()) {
     if (member->node != run.node) deadline = std::max(deadline, OwnRecoveryDeadline(*member, context) + kMargin);
   }
@@ -63,6 +68,10 @@ absl::Time RecoveryDeadlineAt(const NodeRun& run, const StepContext& context) {
 }
 
 std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) {
+  if (run.step == v1::NODE_STEP_CLUSTER_IDLE && WaitsForTroubleElsewhere(context.op)) {
+    return "it was returned to service, but the cluster did not become idle with this instance healthy; see 'pcs "
+           "status'";
+  }
   std::string text =
       absl::StrCat("the instance had not recovered ",
                    absl::FormatDuration(absl::Ceil(FromProto(context.op.spec.step_deadline()), absl::Seconds(1))),

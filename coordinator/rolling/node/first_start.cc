@@ -5,10 +5,12 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "common/archive/release_version.h"
 #include "common/proto_time.h"
 #include "coordinator/clearance/clearance.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/lb_servers.h"
 
@@ -21,11 +23,55 @@ constexpr absl::Duration kTimeAfterFirstAnswer = absl::Seconds(15);
 constexpr absl::Duration kDeadlineMargin = absl::Seconds(2);
 constexpr int kLogLinesInResult = 3;
 
-// Returns the node's host if its agent has reported since the new release's unit became active, and otherwise null.
-const HostView* HostWithNewRelease(const NodeRun& run, const StepContext& context) {
-  const bool is_new = context.op.policy.release == Policy::Release::kNew && IsInPlace(context.op, run.node);
-  if (!is_new || context.resource == nullptr || !run.HasReached(v1::NODE_STEP_UNIT_ACTIVE)) return nullptr;
+bool HasChangeInPlace(const NodeRun& run, const Operation& operation) {
+  if (!operation.policy.changes_nodes) return false;
+  return operation.policy.changes_release() ? IsInPlace(operation, run.node) : IsChanged(operation, run.node);
+}
+
+// Returns the node's host while its unit is active after the change and is not healthy yet, and otherwise null.
+const HostView* StartingHost(const NodeRun& run, const StepContext& context) {
+  const bool has_started = HasChangeInPlace(run, context.op) && run.HasReached(v1::NODE_STEP_UNIT_ACTIVE);
+  if (!has_started || context.resource == nullptr) return nullptr;
   return run.HasReached(v1::NODE_STEP_HTTP_READY) ? nullptr : ConnectedNode(context.view, run.node);
+}
+
+std::string NameOfWhatStarts(const Operation& operation) {
+  if (operation.policy.release == Policy::Release::kNew) return ReleaseWords(operation.spec.rollout());
+  return operation.policy.changes_release() ? "the previous release" : "the application";
+}
+
+// An application says with a 503 that it is not ready yet. Jetty's own 503 means that no application has answered.
+bool SaysNotReady(const v1::HttpFact& http) { return http.status() == 503 && !http.is_servers_error_page(); }
+
+// Returns true if the failed context is the one that the health check asks. The root context matches every path, so it
+// counts only if no other application has answered.
+bool ServesHealthCheck(const v1::FailedContext& failed, const std::string& health_path, const v1::HttpFact& http) {
+  if (failed.path() == "/") return !SaysNotReady(http);
+  absl::string_view rest = health_path;
+  return absl::ConsumePrefix(&rest, failed.path()) && (rest.empty() || rest.front() == '/' || rest.front() == '?');
+}
+
+StepResult CheckContexts(const NodeRun& run, const HostView& host, const v1::HttpFact& http,
+                         const StepContext& context) {
+  const v1::UnitFact* const unit = UnitOf(host, *context.resource);
+  if (unit == nullptr || http.healthy() != v1::ANSWER_NO) return StepResult::Done();
+  for (const v1::FailedContext& failed : unit->failed_contexts()) {
+    if (!ServesHealthCheck(failed, context.resource->health().path(), http)) continue;
+    return StepResult::Failed(v1::RESULT_CODE_START_FAILED,
+                              absl::StrCat("node ", run.node, ": Jetty could not start the context ", failed.path(),
+                                           " with ", NameOfWhatStarts(context.op), ": ", failed.message()));
+  }
+  return StepResult::Done();
+}
+
+// Records the answers that end the time for a first start, or that begin it again.
+StepResult RecordAnswer(const NodeRun& run, const v1::HttpFact& http, StepContext* context) {
+  if (!context->op.spec.has_start_deadline()) return StepResult::Done();
+  if (!run.HasReached(v1::NODE_STEP_FIRST_ANSWER)) {
+    return SaysNotReady(http) ? StepResult::Done() : context->RecordMilestone(run.node, v1::NODE_STEP_FIRST_ANSWER);
+  }
+  const bool starts_after_all = SaysNotReady(http) && !run.HasReached(v1::NODE_STEP_NOT_READY);
+  return starts_after_all ? context->RecordMilestone(run.node, v1::NODE_STEP_NOT_READY) : StepResult::Done();
 }
 
 absl::Time StartDeadline(const NodeRun& run, const Operation& operation) {
@@ -41,11 +87,12 @@ StepResult CheckProcess(const NodeRun& run, const HostView& host, const StepCont
   if (!has_exited) return StepResult::Done();
   return StepResult::Failed(v1::RESULT_CODE_START_FAILED,
                             absl::StrCat("node ", run.node, ": the process of ", unit->unit(), " exited while ",
-                                         ReleaseWords(context.op.spec.rollout()), " was starting"));
+                                         NameOfWhatStarts(context.op), " was starting"));
 }
 
 // The previous version is waited out, because a server may deploy the new archive some time after its start.
 StepResult CheckVersion(const NodeRun& run, const v1::HttpFact& http, const StepContext& context) {
+  if (context.op.policy.release != Policy::Release::kNew) return StepResult::Done();
   const std::string expected = VersionToServe(context.op.spec.rollout(), *context.resource);
   const auto is_reported = [&http](const std::string& version) { return IsSameVersion(http.version(), version); };
   if (http.healthy() != v1::ANSWER_YES || expected.empty() || http.version().empty() || is_reported(expected) ||
@@ -65,20 +112,22 @@ StepResult CheckStartDeadline(const NodeRun& run, StepContext* context) {
   if (context->now < deadline) return StepResult::Done();
   return StepResult::Failed(
       v1::RESULT_CODE_STILL_STARTING,
-      absl::StrCat("node ", run.node, ": the new release is still starting after ",
-                   absl::FormatDuration(FromProto(context->op.spec.start_deadline())),
-                   " (--start-deadline). It may be migrating a database, so it is left running; wait until the node "
-                   "serves before you resume or roll back",
-                   DescribeStartingLog(run, kLogLinesInResult, *context)));
+      absl::StrCat(
+          "node ", run.node, ": ",
+          context->op.policy.release == Policy::Release::kNew ? "the new release" : NameOfWhatStarts(context->op),
+          " is still starting after ", absl::FormatDuration(FromProto(context->op.spec.start_deadline())),
+          " (--start-deadline). It may be migrating a database, so it is left running; wait until the node "
+          "serves before you resume or roll back",
+          DescribeStartingLog(run, kLogLinesInResult, *context)));
 }
 
 }  // namespace
 
 bool IsStillStarting(const NodeRun& run, const StepContext& context) {
   const Operation& operation = context.op;
-  if (!operation.spec.has_start_deadline() || operation.policy.release != Policy::Release::kNew) return false;
-  return IsInPlace(operation, run.node) && run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) &&
-         !run.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !run.HasReached(v1::NODE_STEP_HTTP_READY);
+  if (!operation.spec.has_start_deadline() || !HasChangeInPlace(run, operation)) return false;
+  const bool has_answered = run.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !run.HasReached(v1::NODE_STEP_NOT_READY);
+  return run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) && !has_answered && !run.HasReached(v1::NODE_STEP_HTTP_READY);
 }
 
 absl::Time FirstStartDeadline(const NodeRun& run, const StepContext& context) {
@@ -91,7 +140,7 @@ absl::Time FirstStartDeadline(const NodeRun& run, const StepContext& context) {
 }
 
 std::string DescribeStartingLog(const NodeRun& run, int lines, const StepContext& context) {
-  const HostView* const host = HostWithNewRelease(run, context);
+  const HostView* const host = StartingHost(run, context);
   const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, *context.resource);
   if (unit == nullptr || unit->starting_log().empty()) return "";
   const auto& log = unit->starting_log();
@@ -99,15 +148,16 @@ std::string DescribeStartingLog(const NodeRun& run, int lines, const StepContext
 }
 
 StepResult FollowFirstStart(const NodeRun& run, StepContext* context) {
-  if (const HostView* const host = HostWithNewRelease(run, *context)) {
+  if (const HostView* const host = StartingHost(run, *context)) {
     RETURN_UNLESS_DONE(CheckProcess(run, *host, *context));
     const v1::HttpFact* const http = HttpOf(*host, *context->resource);
     // The health check can be on another port than the clients', which may open later.
     const bool has_answered = http != nullptr && http->status() != 0 && run.HasReached(v1::NODE_STEP_PORT_BOUND) &&
                               host->fresh.http >= run.Reached(v1::NODE_STEP_UNIT_ACTIVE);
-    if (has_answered) RETURN_UNLESS_DONE(CheckVersion(run, *http, *context));
-    if (has_answered && IsStillStarting(run, *context)) {
-      return context->RecordMilestone(run.node, v1::NODE_STEP_FIRST_ANSWER);
+    if (has_answered) {
+      RETURN_UNLESS_DONE(CheckVersion(run, *http, *context));
+      RETURN_UNLESS_DONE(CheckContexts(run, *host, *http, *context));
+      RETURN_UNLESS_DONE(RecordAnswer(run, *http, context));
     }
   }
   if (!IsStillStarting(run, *context)) return StepResult::Done();

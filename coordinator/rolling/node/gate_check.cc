@@ -11,6 +11,7 @@
 #include "coordinator/rolling/alerts/alert_steps.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/unverified_release.h"
@@ -49,12 +50,29 @@ bool HasProblemOfKind(const std::vector<GateProblem>& problems, GateProblem::Kin
   return absl::c_any_of(problems, [kind](const GateProblem& problem) { return problem.kind == kind; });
 }
 
+// Returns true if the gate does not wait for `problems` to clear.
+bool IsRefused(const NodeRun& run, const std::vector<GateProblem>& problems, const Operation& operation) {
+  if (HasProblemOfKind(problems, GateProblem::kNotSeen)) return false;
+  const auto has_code = [&problems](v1::ResultCode code) {
+    return FindBy(problems, &GateProblem::code, code) != nullptr;
+  };
+  // A drained node whose health is unclear may be the last server, and another node may need the repair more.
+  const bool may_be_last =
+      run.was_broken() && run.step > v1::NODE_STEP_BASELINE && has_code(v1::RESULT_CODE_TOO_FEW_SERVING);
+  if (may_be_last && MayPostpone(operation, run)) return true;
+  const bool waits = run.step <= v1::NODE_STEP_BASELINE && operation.Touched() && WaitsForTroubleElsewhere(operation) &&
+                     !has_code(v1::RESULT_CODE_CLUSTER_IN_USE);
+  return !waits && HasProblemOfKind(problems, GateProblem::kFirm);
+}
+
 // Returns how long to wait for `problems` to clear. It is longer if all of them only await a load balancer health
 // check, because those may be minutes apart.
 absl::Duration GateTimeout(const NodeRun& run, const std::vector<GateProblem>& problems, const StepContext& context) {
   const bool awaits_only_checks =
       absl::c_all_of(problems, [](const GateProblem& problem) { return problem.awaits_check; });
-  const absl::Duration timeout = FromProto(context.op.spec.gate_deadline());
+  // A drained node does not wait for trouble elsewhere to end, because its lease would run out.
+  const absl::Duration timeout =
+      run.step <= v1::NODE_STEP_BASELINE ? TroubleTimeout(context.op) : FromProto(context.op.spec.gate_deadline());
   return awaits_only_checks ? std::max(timeout, BalancerCheckTimeout(run, context)) : timeout;
 }
 
@@ -80,12 +98,15 @@ StepResult AwaitOpenGate(const NodeRun& run, GateScope scope, absl::Time since, 
   std::vector<GateProblem> problems = JudgeGate(context->op, context->view, run.node, scope, since, context->now);
   AddAlertAndSharedDirectoryProblems(run, *context, &problems);
   if (problems.empty()) return StepResult::Done();
-  const bool is_refused =
-      HasProblemOfKind(problems, GateProblem::kFirm) && !HasProblemOfKind(problems, GateProblem::kNotSeen);
+  const bool is_refused = IsRefused(run, problems, context->op);
   const absl::Time began_at = std::max(AlertsKnownSince(run, since, *context), run.Entered(v1::NODE_STEP_GATE));
   const absl::Time deadline = began_at + GateTimeout(run, problems, *context);
-  if (is_refused || context->now >= deadline)
+  if (is_refused || context->now >= deadline) {
+    if (scope == GateScope::kBeforeAct && MayPostpone(context->op, run)) {
+      return context->RecordPostponement(run.node, Describe(problems));
+    }
     return GateClosedFailure(run, MainProblem(problems).code, Describe(problems));
+  }
   context->WakeAt(deadline);
   return StepResult::Waiting(absl::StrCat("the safety checks to pass (", Describe(problems), ")")).Until(deadline);
 }

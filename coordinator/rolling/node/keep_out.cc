@@ -1,31 +1,48 @@
 #include "coordinator/rolling/node/keep_out.h"
 
-#include <cstdint>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/leases.h"
+#include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/rollout/kept_out.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
 
-bool CanOthersTakeOver(const NodeRun& run, const StepContext& context) {
-  if (context.dc == nullptr || context.resource == nullptr) return false;
+namespace {
+
+bool CanOthersTakeOver(const v1::Consequence::HeldNode& held, const StepContext& context) {
   const Operation& operation = context.op;
-  PeerQuery query{.since = operation.resumed_at};
-  for (const NodeRun& other : operation.visits) {
-    if (other.Group() == run.Group()) query.except.insert(other.node);
-  }
-  const std::set<std::string> serving = CountPeers(context.view, *context.resource, query).serving;
+  if (context.dc == nullptr) return false;
+  PeerQuery query{.except = {held.node()}, .since = operation.resumed_at};
+  for (const std::string& node : NodesKeptOut(operation)) query.except.insert(node);
+  // A held node that still serves is only of use to one that has failed itself.
+  const auto& failed = ConsequenceOf(operation).failed_nodes();
   const auto is_better = [&](const std::string& node) {
-    return !MayHaveChanged(operation, node) || (WasFoundWorse(operation, run.node) && !WasFoundWorse(operation, node));
+    return FindHeldNode(operation, node) == nullptr ||
+           (absl::c_linear_search(failed, held.node()) && !absl::c_linear_search(failed, node));
   };
-  return serving.size() >= operation.spec.min_serving() && absl::c_any_of(serving, is_better);
+  for (const Application& application : ApplicationsOf(operation, context.view)) {
+    if (application.resource->name() != held.resource()) continue;
+    const std::set<std::string> serving = CountPeers(context.view, *application.resource, query).serving;
+    return std::ssize(serving) >= application.min_serving && absl::c_any_of(serving, is_better);
+  }
+  return false;
+}
+
+}  // namespace
+
+bool MayWithdraw(const std::string& node, const std::string& resource, const StepContext& context) {
+  const v1::Consequence::HeldNode* const held = FindHeldNode(context.op, node, resource);
+  return held != nullptr && CanOthersTakeOver(*held, context);
 }
 
 StepResult KeepOut(const NodeRun& run, StepContext* context) {
@@ -33,12 +50,14 @@ StepResult KeepOut(const NodeRun& run, StepContext* context) {
   const LbDrain drain = BuildLbDrain(operation, context->view, run);
   StepResult all = StepResult::Done();
   for (const LeasedServer& server : drain.servers) {
-    if (server.lb == nullptr || (!IsReleaseSuspect(operation) && WasReturnedToRotation(server, operation))) continue;
+    if (server.lb == nullptr) continue;
     const std::string purpose = KeepPurpose(operation, run.node, server.key);
-    // The operation does not wait for a retry, because the quarantine repeats a request that has failed.
-    if (RecentAttemptsAt(operation, purpose).failures > 0) continue;
-    all.Merge(RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_KEEP_OUT,
-                               {.is_lost = operation.LastAttempt(purpose) == nullptr}, context));
+    const bool takes_clients = WasReturnedToRotation(server, operation) && operation.LastAttempt(purpose) == nullptr;
+    if (takes_clients && !MayWithdraw(run.node, server.resource->name(), *context)) continue;
+    StepResult renewal = RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_KEEP_OUT,
+                                          {.is_lost = operation.LastAttempt(purpose) == nullptr}, context);
+    // The operation does not wait for a retry, because the quarantine goes on repeating a request that has failed.
+    if (renewal.ends_decision() || RecentAttemptsAt(operation, purpose).failures == 0) all.Merge(std::move(renewal));
   }
   return all;
 }

@@ -2,16 +2,19 @@
 #ifndef JETTYFLEET_COORDINATOR_ROLLING_NODE_KEEP_OUT_H_
 #define JETTYFLEET_COORDINATOR_ROLLING_NODE_KEEP_OUT_H_
 
+#include <string>
+
 #include "coordinator/hold/step_result.h"
 #include "coordinator/rolling/interface/step_context.h"
 
 namespace jettyfleet {
 
-// Returns true if `min_serving` nodes outside the node's group take clients, and one of them has the old release.
-bool CanOthersTakeOver(const NodeRun& run, const StepContext& context);
+// Returns true if the stop holds the application on the node, and `min_serving` other nodes serve it, of which one is
+// better. An empty `resource` means the first that is held.
+bool MayWithdraw(const std::string& node, const std::string& resource, const StepContext& context);
 
 // Puts the node's servers into maintenance on fresh leases, and returns Done when the load balancers have answered.
-// Other applications that have been returned to rotation on the node stay there.
+// An application that has been returned to rotation stays there, unless MayWithdraw is true for it.
 StepResult KeepOut(const NodeRun& run, StepContext* context);
 
 }  // namespace jettyfleet

@@ -33,7 +33,8 @@ StepResult RefuseBeforeAnyChange(const SiteProblem& problem, const StepContext& 
 
 StepResult AwaitHealthySite(absl::Time since, StepContext* context) {
   const std::optional<SiteProblem>& problem = context->input.traffic.site_problem;
-  if (!problem.has_value()) return StepResult::Done();
+  // The release that a rollback removes may be the problem.
+  if (!problem.has_value() || context->op.policy.release == Policy::Release::kPrevious) return StepResult::Done();
   const Operation& operation = context->op;
   const absl::Duration limit = operation.Touched() ? kLongestSiteProblem : FromProto(operation.spec.gate_deadline());
   since = std::max(since, operation.continued_at);

@@ -6,6 +6,7 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
@@ -27,7 +28,10 @@ StepResult RunSmokeTest(const NodeRun& run, const Application& application, Step
   const std::string& resource = application.resource->name();
   const std::string purpose = SmokeTestPurpose(operation, run.node, resource);
   if (IsClearedBySmokeTest(operation, context->view.description, run.node, resource)) return StepResult::Done();
-  const bool is_healthy = SeenOf(run, application).HasReached(v1::NODE_STEP_HTTP_READY);
+  // A node whose turn is over records no more milestones.
+  const HostView* const host = ConnectedNode(context->view, run.node);
+  const bool is_healthy = run.ended ? host != nullptr && HttpHealthy(*host, *application.resource) == v1::ANSWER_YES
+                                    : SeenOf(run, application).HasReached(v1::NODE_STEP_HTTP_READY);
   const Clearance clearance = ClearanceOf(operation, context->view.description, run.node, resource,
                                           is_healthy ? v1::ANSWER_YES : v1::ANSWER_UNSPECIFIED);
   if (clearance.missing == Clearance::Missing::kNothing) return SmokeTestFailure(run, application, clearance);
@@ -38,12 +42,13 @@ StepResult RunSmokeTest(const NodeRun& run, const Application& application, Step
     context->WakeAt(clearance.test_at);
     return StepResult::Waiting("the smoke test's next attempt");
   }
-  if (ConnectedNode(context->view, run.node) == nullptr) return StepResult::Waiting("the node's agent to connect");
+  if (host == nullptr) return StepResult::Waiting("the node's agent to connect");
   const SmokeTestPlan plan = *DueSmokeTest(operation, context->view.description, run.node, resource);
   // A stopped operation keeps clients away for longer only from a node that it has changed.
-  const bool may_return = operation.is_stopped() && !MayHaveChanged(operation, run.node) && !operation.policy.runs_task;
-  StepResult sent =
-      may_return ? StepResult::Done() : ExtendServerLeases(run, SmokeTestTimeout(plan) + kLeaseEndMargin, context);
+  const bool may_return = operation.is_stopped() && !IsChanged(operation, run.node) && !operation.policy.runs_task;
+  StepResult sent = may_return || run.ended
+                        ? StepResult::Done()
+                        : ExtendServerLeases(run, SmokeTestTimeout(plan) + kLeaseEndMargin, context);
   sent.Merge(context->Send(run.node, run.node, purpose, SmokeTestAction(plan, context->view, run.node),
                            SmokeTestTimeout(plan)));
   return sent;

@@ -7,6 +7,7 @@
 #include "coordinator/fleet/peers.h"
 #include "coordinator/hold/lease_renewal.h"
 #include "coordinator/hold/timing.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -71,7 +72,8 @@ bool AnyPeerTakesClients(const StepContext& context) {
 StepResult KeepUnverifiedReleaseOutOfRotation(const NodeRun& run, StepContext* context) {
   StepResult all = StepResult::Done();
   const bool has_passed = run.HasReached(v1::NODE_STEP_HTTP_READY) && !LacksSmokeTest(run, *context);
-  const bool is_unverified = run.step >= v1::NODE_STEP_LEAVE && !has_passed && MayHaveChanged(context->op, run.node);
+  const bool is_unverified = run.step >= v1::NODE_STEP_LEAVE && !has_passed && context->op.policy.changes_nodes &&
+                             IsChanged(context->op, run.node);
   if (!is_unverified) return all;
   const LbDrain drain = BuildLbDrain(context->op, context->view, run);
   for (const Lease& lease : LeasesOf(context->op)) {

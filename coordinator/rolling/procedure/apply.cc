@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "common/earlier_formats.h"
 #include "common/proto_time.h"
+#include "coordinator/rolling/abort/consequence.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/release_parts.h"
 #include "coordinator/rolling/procedure/procedures.h"
@@ -41,7 +43,8 @@ absl::Status ApplyBegan(const v1::JournalRecord& record, Operation* operation) {
 bool MustBeRepeatedIfRunRestarts(const v1::Action& action) {
   return action.has_set_lb_server() || action.has_evict_node() || action.has_standby_node() ||
          action.has_cleanup_resource() || action.has_look_at_leftovers() || action.has_predict_transition() ||
-         action.has_plan_task() || action.has_maintain_node() || IsSwitchQuery(action);
+         action.has_plan_task() || action.has_maintain_node() || IsSwitchQuery(action) ||
+         (action.has_run_smoke_test() && !action.run_smoke_test().is_trial());
 }
 
 absl::Status ApplyReturnToWaiting(const v1::JournalRecord& record, Operation* operation) {
@@ -113,6 +116,7 @@ absl::Status ApplyToRun(const v1::JournalRecord& record, Operation* operation) {
     seen.reached.emplace(reached.step(), FromProto(record.at()));
     if (!reached.instance_went_to().empty()) seen.instance_went_to = reached.instance_went_to();
     if (reached.step() == v1::NODE_STEP_CONNECTIONS_LEFT) run->open_connections = reached.open_connections();
+    if (reached.step() == v1::NODE_STEP_POSTPONED) ++operation->postponements[run->node];
   }
   if (record.has_node_ended()) {
     run->ended = true;
@@ -145,6 +149,39 @@ ReleaseSwitch SummarizeSwitch(const Operation& operation, const std::string& nod
   return summary;
 }
 
+absl::Status ApplyPlan(const v1::JournalRecord& record, Operation* operation) {
+  if (operation->planned && (!operation->policy.changes_release() || !operation->visits.empty())) {
+    return DoesNotFollow(record, "the nodes were already planned");
+  }
+  const v1::NodesPlanned& plan = record.nodes_planned();
+  operation->planned = true;
+  ++operation->plans;
+  operation->nodes.assign(plan.nodes().begin(), plan.nodes().end());
+  operation->instance_nodes.assign(plan.instance_nodes().begin(), plan.instance_nodes().end());
+  operation->absent_nodes.assign(plan.absent_nodes().begin(), plan.absent_nodes().end());
+  for (const v1::ApplicationNodes& other : plan.others()) {
+    operation->others[other.resource()] = {other.nodes().begin(), other.nodes().end()};
+  }
+  // The release rule follows from the plan, so it has to be written again.
+  for (IssuedAction& action : operation->actions) {
+    if (action.action.has_mark_releases()) action.of_past_visit = true;
+  }
+  return absl::OkStatus();
+}
+
+absl::Status ApplyStop(const v1::JournalRecord& record, Operation* operation) {
+  if (operation->stop.has_value()) return DoesNotFollow(record, "it was already stopped");
+  v1::StopRequested stop = record.stop_requested();
+  AddMissingFields(&stop);
+  // Earlier versions stored no consequence, and a restored backup is stopped without any observation.
+  if (!stop.has_consequence()) {
+    *stop.mutable_consequence() = DecideConsequence(stop, *operation, {}, {}, FromProto(record.at()));
+  }
+  operation->stop = std::move(stop);
+  operation->stop_at = FromProto(record.at());
+  return absl::OkStatus();
+}
+
 absl::Status ApplyAction(const v1::JournalRecord& record, Operation* operation) {
   if (absl::Status noted = operation->Note(record); !noted.ok()) return noted;
   const IssuedAction& action = record.has_action_issued()
@@ -169,17 +206,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kOperationBegan:
       return ApplyBegan(record, operation);
     case v1::JournalRecord::kNodesPlanned:
-      if (operation->planned) return DoesNotFollow(record, "the nodes were already planned");
-      operation->planned = true;
-      operation->nodes.assign(record.nodes_planned().nodes().begin(), record.nodes_planned().nodes().end());
-      operation->instance_nodes.assign(record.nodes_planned().instance_nodes().begin(),
-                                       record.nodes_planned().instance_nodes().end());
-      operation->absent_nodes.assign(record.nodes_planned().absent_nodes().begin(),
-                                     record.nodes_planned().absent_nodes().end());
-      for (const v1::ApplicationNodes& other : record.nodes_planned().others()) {
-        operation->others[other.resource()] = {other.nodes().begin(), other.nodes().end()};
-      }
-      return absl::OkStatus();
+      return ApplyPlan(record, operation);
     case v1::JournalRecord::kStepEntered:
       return ApplyStateChange(record, operation);
     case v1::JournalRecord::kMilestoneReached:
@@ -191,11 +218,7 @@ absl::Status Apply(const v1::JournalRecord& record, Operation* operation) {
     case v1::JournalRecord::kActionEnded:
       return ApplyAction(record, operation);
     case v1::JournalRecord::kStopRequested:
-      if (operation->stop.has_value()) return DoesNotFollow(record, "it was already stopped");
-      operation->stop = record.stop_requested();
-      AddMissingFields(&*operation->stop);
-      operation->stop_at = FromProto(record.at());
-      return absl::OkStatus();
+      return ApplyStop(record, operation);
     case v1::JournalRecord::kAlertBaselineTaken:
       operation->alert_baseline = record.alert_baseline_taken();
       return absl::OkStatus();

@@ -6,6 +6,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/rolling/abort/cluster_problems.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/report/application_reports.h"
 #include "coordinator/rolling/report/remarks.h"
 #include "coordinator/rolling/report/report.h"
@@ -16,14 +17,13 @@
 namespace jettyfleet {
 namespace {
 
-// Describes a failure that Pacemaker has found on a node whose release was switched. Returns "" if there is none.
+// Describes a failure that Pacemaker has found on a changed node. Returns "" if there is none.
 std::string DescribeFailureOfNewRelease(const Operation& operation, const ClusterView& view) {
-  const HostView* const dc = DcView(view);
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
-  if (dc == nullptr || resource == nullptr) return "";
+  if (resource == nullptr) return "";
   for (const NodeVisit& run : operation.visits) {
-    const std::vector<const v1::FailureFact*> failures = FailuresOf(dc->report.cluster(), *resource, run.node);
-    if (!failures.empty() && MayHaveChanged(operation, run.node)) return DescribeFailure(*failures.front());
+    const std::vector<const v1::FailureFact*> failures = FailuresSinceChange(operation, view, run, *resource);
+    if (!failures.empty()) return DescribeFailure(*failures.front());
   }
   return "";
 }

@@ -56,7 +56,6 @@
 #include "coordinator/rolling/steps/undo_leases.h"
 #include "coordinator/rolling/steps/undrain.h"
 #include "coordinator/rolling/steps/undrain_stopped_node.h"
-#include "coordinator/rolling/steps/withdraw_release.h"
 
 namespace jettyfleet {
 namespace {
@@ -73,8 +72,9 @@ namespace {
 // `ready_for_next` holds the next node back until the application on the returned node says that it has caught up.
 // `stop_probe` stops jettyfleet's own test requests, not the traffic of real clients.
 //
-// If an operation fails or is aborted, abort/cleanup returns its nodes to service, and then `after_stop` runs. A
-// node that has not passed its tests stays out of rotation instead, and so does one that `withdraw_release` takes out.
+// If an operation fails or is aborted, abort/consequence decides which nodes are held, and `withdraw_held_nodes` takes
+// their clients away. abort/cleanup returns the other nodes to service if they pass their tests, and then `after_stop`
+// runs.
 // clang-format off
 
 Procedure EvictDrill() {
@@ -229,7 +229,7 @@ Procedure Restart() {
           .skips_nodes_in_maintenance = true,
           .restart_in_place = Policy::RestartInPlace::kAlways,
           .repairs = Policy::Repairs::kBrokenNodes,
-          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .changes_nodes = true,
           .compares_traffic = true,
           .tolerates_prometheus_outage = true,
       },
@@ -238,7 +238,7 @@ Procedure Restart() {
           &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
           &kBaselineStep,
           &kMoveAddressesStep, &kDrainStep,
-          &kDisableServersStep,
+          &kDisableServersStep, &kExtendLbLeasesBeforeStopStep,
           &kEvictStep,
           &kAwaitStopStep, &kAwaitPeersStep,
           &kEndDisruptionStep,
@@ -252,7 +252,7 @@ Procedure Restart() {
           &kSkipUnreachableStep, &kRepairFirstStep, &kPrecheckStep,
           &kBaselineForRepairStep, &kAwaitPeersBeforeRepairStep,
           &kMoveAddressesStep, &kDrainStep,
-          &kDisableServersStep,
+          &kDisableServersStep, &kExtendLbLeasesBeforeStopStep,
           &kEvictStep,
           &kAwaitStopStep, &kClearFailuresStep,
           &kEndDisruptionStep,
@@ -276,7 +276,7 @@ Procedure Deployment() {
           .skips_nodes_in_maintenance = true,
           .release = Policy::Release::kNew,
           .repairs = Policy::Repairs::kBrokenNodes,
-          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .changes_nodes = true,
           .compares_traffic = true,
           .tolerates_prometheus_outage = true,
       },
@@ -312,12 +312,13 @@ Procedure Deployment() {
       .after_each_node = {&kBakeStep},
       .completion = {&kCheckSkippedNodesStep, &kNarrowReleaseRuleStep, &kStopProbeStep,
                      &kUndoLeasesStep, &kFinalAuditStep},
-      .after_stop = {&kWithdrawReleaseStep, &kStopProbeStep, &kUndoLeasesStep, &kNarrowReleaseRuleStep, &kFinalAuditStep},
+      .after_stop = {&kStopProbeStep, &kUndoLeasesStep, &kNarrowReleaseRuleStep, &kFinalAuditStep},
   };
 }
 
-// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. It has no error budget and ignores alerts, because the faulty release causes errors and alerts until it is gone. Stopping half-way would leave two releases in
-// service, and losing the coordinator must not return the faulty one to clients.
+// A rollback uses the repair steps on every node, so that the faulty release that it removes cannot hold it up. It has
+// no error budget and ignores alerts, because the faulty release causes errors and alerts until it is gone. Losing the
+// coordinator must not return that release to clients.
 Procedure Rollback() {
   return {
       .kind = OperationKind::kRollback,
@@ -327,6 +328,9 @@ Procedure Rollback() {
           .skips_nodes_in_maintenance = true,
           .release = Policy::Release::kPrevious,
           .repairs = Policy::Repairs::kEveryNode,
+          .changes_nodes = true,
+          .is_urgent = true,
+          .compares_traffic = true,
           .has_error_budget = false,
           .watches_alerts = false,
           .tolerates_prometheus_outage = true,
@@ -357,15 +361,13 @@ Procedure Rollback() {
   };
 }
 
-// A rollback is checked like a deployment if the release that it restores has failed before.
+// A rollback is watched as long and as closely as a deployment if the release that it restores has failed before.
 Procedure RollbackToFailedRelease() {
   Procedure procedure = Rollback();
   procedure.kind = OperationKind::kRollbackToFailedRelease;
   procedure.name = "rollback to a failed release";
-  procedure.policy.smoke_tests = Policy::SmokeTests::kSuspectNodes;
-  procedure.policy.compares_traffic = true;
+  procedure.policy.is_urgent = false;
   procedure.policy.watches_alerts = true;
-  procedure.after_stop.insert(procedure.after_stop.begin(), &kWithdrawReleaseStep);
   return procedure;
 }
 
@@ -407,7 +409,7 @@ Procedure PatchNight() {
           .skips_nodes_in_maintenance = true,
           .empties_node = true,
           .runs_task = true,
-          .smoke_tests = Policy::SmokeTests::kEveryNode,
+          .changes_nodes = true,
           .compares_traffic = true,
           .tolerates_prometheus_outage = true,
           .measures_baseline_early = false,
@@ -419,7 +421,7 @@ Procedure PatchNight() {
           &kMoveAddressesStep, &kDrainStep,
           &kDisableServersStep,
           &kStandbyStep,
-          &kAwaitStopStep, &kAwaitPeersStep, &kRunTaskStep,
+          &kAwaitStopStep, &kExtendLbLeasesStep, &kAwaitPeersStep, &kRunTaskStep,
           &kEndDisruptionStep,
           &kAwaitRecoveryStep,
           &kRunSmokeChecksStep, &kUndrainStep,

@@ -10,6 +10,7 @@
 #include "coordinator/rolling/abort/cleanup.h"
 #include "coordinator/rolling/abort/recover_lost_lease.h"
 #include "coordinator/rolling/abort/stop_conditions.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/node/absence.h"
 #include "coordinator/rolling/node/first_start.h"
@@ -98,7 +99,7 @@ bool StepRunner::Run(const std::vector<const OperationStep*>& steps) {
 bool StepRunner::EnforceStopConditions() {
   if (!ApplyStepResult(/*node=*/"", "stop conditions", CheckOperationStopConditions(*context_))) return false;
   for (const NodeRun* const run : context_->op.UnderWay()) {
-    if (!ApplyStepResult(run->node, "stop conditions", CheckNodeStopConditions(*run, *context_))) return false;
+    if (!ApplyStepResult(run->node, "stop conditions", CheckNodeStopConditions(*run, context_))) return false;
     // Deadlines apply from the state DRAIN on. Before it, the node has no leases and the steps enforce their own
     // limits.
     if (run->step < v1::NODE_STEP_DRAIN) continue;
@@ -192,7 +193,7 @@ bool StepRunner::ApplyStepResult(const std::string& node, absl::string_view step
       break;
     case StepResult::State::kFailed:
       decision.trace.push_back({node, step_name, "stops the operation:", std::string(result.text())});
-      RecordOperationStop(node, result.code(), result.text());
+      RecordOperationStop(result.wait().node.empty() ? node : result.wait().node, result.code(), result.text());
       break;
   }
   return false;
@@ -305,9 +306,10 @@ void StepRunner::BuildReportAndFinishNode(const NodeRun& run) {
   const Operation& operation = context_->op;
   v1::NodeReport report = BuildNodeReport(operation, run, context_->view, context_->input.traffic);
   if (operation.stop.has_value()) {
-    const auto& worse = operation.stop->worse_nodes();
-    const bool is_bystander = !worse.empty() && run.Entered(v1::NODE_STEP_ACT) == absl::InfinitePast();
-    report.set_problem(is_bystander ? absl::StrCat("not changed, because the operation failed on ", worse[0])
+    const auto& failed = ConsequenceOf(operation).failed_nodes();
+    const bool is_bystander = !failed.empty() && !absl::c_linear_search(failed, run.node);
+    report.set_problem(is_bystander ? absl::StrCat(IsChanged(operation, run.node) ? "not finished" : "not changed",
+                                                   ", because the operation failed on ", failed[0])
                                     : operation.stop->reason());
   } else {
     report.set_step(v1::NODE_STEP_DONE);

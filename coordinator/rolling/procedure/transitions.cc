@@ -11,8 +11,8 @@ constexpr SideTransition kSideTransitions[] = {
     {v1::NODE_STEP_WAITING, v1::NODE_STEP_WAITING, v1::NODE_STEP_GATE, false, "its turn has come"},
     {v1::NODE_STEP_GATE, v1::NODE_STEP_GATE, v1::NODE_STEP_GATE, false, "it needs a repair"},
     {v1::NODE_STEP_GATE, v1::NODE_STEP_GATE, v1::NODE_STEP_WAITING, false, "a repair comes first"},
-    {v1::NODE_STEP_DRAIN, v1::NODE_STEP_LEAVE, v1::NODE_STEP_WAITING, false, "a lease was lost"},
-    {v1::NODE_STEP_DRAIN, v1::NODE_STEP_LEAVE, v1::NODE_STEP_RESTORE, false, "a lease was lost after the switch"},
+    {v1::NODE_STEP_BASELINE, v1::NODE_STEP_LEAVE, v1::NODE_STEP_WAITING, false, "a lost lease, or trouble elsewhere"},
+    {v1::NODE_STEP_DRAIN, v1::NODE_STEP_LEAVE, v1::NODE_STEP_RESTORE, false, "the same, after the node's change"},
     {v1::NODE_STEP_GATE, v1::NODE_STEP_LEAVE, v1::NODE_STEP_RESTORE, true, "the operation was stopped"},
     {v1::NODE_STEP_RESTORE, v1::NODE_STEP_RESTORE, v1::NODE_STEP_CLUSTER_START, true, "its leases are undone"},
 };

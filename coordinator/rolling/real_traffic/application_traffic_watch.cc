@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/own_traffic.h"
 #include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/repair/repair.h"
@@ -36,6 +37,8 @@ constexpr double kNearlyAll = 0.9;
 // an agent repeat a health check that has timed out. A node waits for at most the second one while it is out.
 constexpr absl::Duration kTimeForAllNodesToNotice = absl::Seconds(3);
 constexpr absl::Duration kLongestOutageWhileOut = absl::Seconds(30);
+// Requests that a failing node has received are counted as failed within this time.
+constexpr absl::Duration kTimeToCountFailures = absl::Seconds(10);
 
 PerSignal<SignalUse> UsesOfSignals(const Operation& operation, const v1::ResourceDescription* resource) {
   const v1::TrafficBudget& budget = operation.spec.budget();
@@ -44,11 +47,14 @@ PerSignal<SignalUse> UsesOfSignals(const Operation& operation, const v1::Resourc
     const bool is_exempt = resource != nullptr && absl::c_linear_search(resource->report_only(), signal.status_class);
     // A restart or a patch night brings no release that could lack a page, but it does end sessions.
     const bool only_loses_sessions = !operation.policy.changes_release() && !budget.has_client_errors();
-    const bool is_reported = signal.ShowsLostSessions() && (is_exempt || only_loses_sessions);
+    const bool is_reported =
+        signal.ShowsLostSessions() && (is_exempt || only_loses_sessions || operation.policy.is_urgent);
     uses[signal.kind] = is_reported ? SignalUse::kReported : SignalUse::kJudged;
   }
-  // An operator's budget for failed test requests replaces their comparison.
-  if (budget.has_failed_requests()) uses[CountedSignal::kTestFailures] = SignalUse::kIgnored;
+  // An operator's budget for failed test requests replaces their comparison. In a rollback, those that name no node
+  // are more likely the faulty release's.
+  if (budget.has_failed_requests() || operation.policy.is_urgent)
+    uses[CountedSignal::kTestFailures] = SignalUse::kIgnored;
   if (budget.slower_percent() == 0) uses[CountedSignal::kSlowAnswers] = SignalUse::kIgnored;
   return uses;
 }
@@ -60,6 +66,12 @@ const v1::HttpFact* FailedHealthCheck(const ClusterView& view, const v1::Resourc
                                       const std::string& node) {
   const HostView* const host = ConnectedNode(view, node);
   return host != nullptr && HttpHealthy(*host, resource) == v1::ANSWER_NO ? HttpOf(*host, resource) : nullptr;
+}
+
+bool HasLeftCluster(const ClusterView& view, const std::string& node) {
+  const HostView* const dc = DcView(view);
+  const v1::ClusterNodeFact* const member = dc == nullptr ? nullptr : FindMember(dc->report.cluster().nodes(), node);
+  return member != nullptr && (!member->online() || member->unclean());
 }
 
 // Returns true if a node has been started but not returned yet, and no load balancer is known to keep clients from it.
@@ -133,7 +145,9 @@ void ApplicationTrafficWatch::Update(const Operation& operation, const ClusterVi
 
 std::optional<SiteDisturbance> ApplicationTrafficWatch::LatestDisturbance() const {
   const std::optional<SiteDisturbance>& latest = site_condition_.disturbance();
-  return latest.has_value() && latest->since > starting_node_had_clients_at_ ? latest : std::nullopt;
+  if (!latest.has_value()) return std::nullopt;
+  // A starting node that has clients fails requests itself, but not the other nodes' health checks.
+  return latest->has_failed_health_checks || latest->since > starting_node_had_clients_at_ ? latest : std::nullopt;
 }
 
 void ApplicationTrafficWatch::AddReturnedNodes(const Operation& operation) {
@@ -205,6 +219,8 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
       continue;
     }
     ++in_rotation;
+    const bool is_latest = !comparisons_.empty() && comparisons_.back().node() == node;
+    if (!is_latest && (failed != nullptr || HasLeftCluster(view, node))) other_node_failed_at_ = now;
     old_nodes += role == NodeRole::kOld ? 1 : 0;
     if (failed == nullptr) continue;
     failing.push_back(node);
@@ -287,6 +303,10 @@ void ApplicationTrafficWatch::Count(const Operation& operation, TrafficInterval 
   is_release_proven_ = is_release_proven_ || (HasReleaseHadEnoughRequests() && !is_suspect);
 }
 
+bool ApplicationTrafficWatch::HasOtherNodeFailed() const {
+  return compared_until_ < other_node_failed_at_ + kTimeToCountFailures;
+}
+
 // Without cookies or counters, the node of a failed test request is unknown. Such failures are charged to the updated
 // nodes if these get enough of the requests to explain them. Returns how many are left.
 double ApplicationTrafficWatch::ChargeUnplacedFailures(const Operation& operation, TrafficInterval* interval) {
@@ -304,7 +324,8 @@ double ApplicationTrafficWatch::ChargeUnplacedFailures(const Operation& operatio
   }
   const double spread = std::max(0.0, interval->test_requests - placed_requests - unplaced);
   for (NodeTraffic* const node : in_rotation) node->counts.test_requests += spread / std::ssize(in_rotation);
-  const bool has_other_cause = IsAnyNodeLeaving(operation, compared_until_) || AwaitsRepairs(operation);
+  const bool has_other_cause =
+      IsAnyNodeLeaving(operation, compared_until_) || AwaitsRepairs(operation) || HasOtherNodeFailed();
   if (unplaced <= 0 || updated.empty() || has_other_cause) return unplaced;
   const double explicable = std::min(kNearlyAll, 2.0 * std::ssize(updated) / std::ssize(in_rotation));
   if (recent_tests_.PerRequest() > explicable || DoNearlyAllTestsFail(*interval)) return unplaced;
@@ -353,7 +374,8 @@ void ApplicationTrafficWatch::AssessSite(const Operation& operation, const Traff
   }
   // A node that leaves takes its clients' requests with it. It does not make them time out, or make all of them fail.
   const double not_in_rotation = unplaced + groups.out_nodes.sum.counts.test_failures;
-  const bool may_be_absence = IsAnyNodeLeaving(operation, now) && !DoNearlyAllTestsFail(interval);
+  const bool may_be_absence =
+      IsAnyNodeLeaving(operation, now) && !DoNearlyAllTestsFail(interval) && !HasOtherNodeFailed();
   const double of_absence = may_be_absence ? std::max(0.0, not_in_rotation - interval.test_timeouts) : 0;
   const double of_site = not_in_rotation - of_absence;
 
@@ -435,7 +457,9 @@ void ApplicationTrafficWatch::CompareNodes(const Operation& operation, const Tra
     comparison.Add(compared);
     of_release.Add(comparison.EvidenceOnRelease(own->second.counts));
   }
-  if (kind == Peers::kOldNodes && release_.has_value()) CompareReleases(operation, groups, of_release, common);
+  // The failures of one updated node that is down must not be added up against the one that was updated last.
+  if (kind == Peers::kOldNodes && release_.has_value() && !HasOtherNodeFailed())
+    CompareReleases(operation, groups, of_release, common);
 }
 
 void ApplicationTrafficWatch::CompareReleases(const Operation& operation, const Groups& groups,
@@ -489,7 +513,7 @@ std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const O
     if (bakes && (is_latest ? comparison.IsSuspect() : comparison.IsDoubtful())) {
       return AwaitedRealTraffic{node, "its responses, to see whether a difference from the other nodes is chance"};
     }
-    if (!is_latest) continue;
+    if (!is_latest || operation.policy.is_urgent) continue;
     if (bakes && comparison.HasAnsweredNoLongRequest() && !HasReleaseAnsweredLongRequests()) {
       return AwaitedRealTraffic{node, "its long requests, none of which it has answered yet"};
     }
@@ -502,7 +526,7 @@ std::optional<AwaitedRealTraffic> ApplicationTrafficWatch::WhatToWaitFor(const O
                                 static_cast<uint64_t>(kFewestTimedAnswers), kLongerForAnswers};
     }
   }
-  if (!bakes || comparisons_.empty() || !HasEnoughRealTraffic()) return std::nullopt;
+  if (!bakes || operation.policy.is_urgent || comparisons_.empty() || !HasEnoughRealTraffic()) return std::nullopt;
   if (!HasReleaseHadEnoughRequests()) return AwaitedRequestsOfRelease();
   return operation.AllVisited() ? AwaitedRequestsOfLastNode() : std::nullopt;
 }

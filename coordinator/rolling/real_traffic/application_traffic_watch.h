@@ -77,6 +77,7 @@ class ApplicationTrafficWatch {
   TrafficBeforeUpdate PastOf(const std::string& node);
   bool WereSessionsLost(const CountedSignal& signal) const;
   bool HasSessions() const;
+  bool HasOtherNodeFailed() const;
   void CompareHealth(const Operation& operation, const ClusterView& view, absl::Time now);
   void NoteFirstCounts(const TrafficInterval& interval, const ClusterView& view);
   void Count(const Operation& operation, TrafficInterval interval, absl::Time now);
@@ -118,6 +119,8 @@ class ApplicationTrafficWatch {
   absl::Time health_pages_fail_since_ = absl::InfiniteFuture();
   // This is when the site last had a problem that the nodes out of rotation had too.
   absl::Time all_nodes_failed_at_ = absl::InfinitePast();
+  // This is the last time at which a node in rotation was down, other than the one that was updated last.
+  absl::Time other_node_failed_at_ = absl::InfinitePast();
   absl::Time failing_peers_excused_until_ = absl::InfinitePast();
 
   std::map<std::string, NodePast> past_by_node_;

@@ -5,6 +5,7 @@
 #include "absl/algorithm/container.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/leases.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 
 namespace jettyfleet {
 namespace {
@@ -44,7 +45,9 @@ std::map<std::string, NodeRole> RolesOfNodes(const Operation& operation, const C
     if (!roles.contains(run.node) && !seen.HasReached(v1::NODE_STEP_HTTP_READY)) continue;
     if (!seen.instance_went_to.empty()) {
       roles.erase(run.node);
-      roles.try_emplace(seen.instance_went_to, NodeRole::kOld);
+      const NodeRun* const spare = FindBy(operation.visits, &NodeRun::node, seen.instance_went_to);
+      const bool is_updated = spare != nullptr && spare->ended && IsChanged(operation, spare->node);
+      roles.try_emplace(seen.instance_went_to, is_updated ? NodeRole::kUpdated : NodeRole::kOld);
     } else if (HasClientsAgain(operation, run)) {
       roles[run.node] = NodeRole::kUpdated;
     } else if (!run.ended && run.step >= v1::NODE_STEP_DRAIN) {

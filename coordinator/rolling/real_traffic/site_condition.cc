@@ -75,7 +75,10 @@ void SiteCondition::Add(const Interval& interval, absl::Time now) {
 }
 
 void SiteCondition::AddFailingMajority(const std::vector<std::string>& failing, absl::Time now) {
-  if (!failing.empty()) Note("most nodes fail their health check", absl::StrJoin(failing, ", "), now);
+  if (!failing.empty()) {
+    Note("most nodes fail their health check", absl::StrJoin(failing, ", "), now);
+    disturbance_->has_failed_health_checks = true;
+  }
   EndIfCalm(now);
 }
 

@@ -54,14 +54,6 @@ bool IsLeaseOfRollout(const v1::LeaseFact& lease, const std::string& rollout_id,
   return lease.id() == QuarantineLeaseId(rollout_id, view, server);
 }
 
-bool WereAllNodesBroken(const Operation& operation) {
-  const auto was_broken = [&operation](const std::string& node) {
-    const NodeRun* const run = FindBy(operation.visits, &NodeRun::node, node);
-    return run != nullptr && run->was_broken();
-  };
-  return absl::c_all_of(operation.nodes, was_broken) && absl::c_all_of(operation.instance_nodes, was_broken);
-}
-
 }  // namespace
 
 bool IncludesRepairs(const Operation& operation) {
@@ -186,34 +178,6 @@ bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const S
                       IsLeaseOfRollout(lease, undone, view, server);
     return ours && lease.target() == absl::StrCat(server.backend, "/", server.server);
   });
-}
-
-bool HasRepairFailed(const Operation& operation) {
-  return operation.stop.has_value() &&
-         std::any_of(operation.visits.begin(), operation.visits.end(), [&operation](const NodeRun& run) {
-           const v1::SmokeTestResult* const verdict = SmokeVerdictOn(operation, run.node);
-           const bool serves = run.HasReached(v1::NODE_STEP_HTTP_READY) && (verdict == nullptr || verdict->passed());
-           return run.health == v1::NODE_HEALTH_SICK && !serves;
-         });
-}
-
-bool StoppedAfterRepairs(const Operation& operation) {
-  if (!operation.stop.has_value()) return false;
-  const v1::StopRequested::Cause cause = operation.stop->cause();
-  const bool was_stopped_by_budget = cause == v1::StopRequested::CAUSE_BUDGET;
-  const bool was_stopped_before_a_node =
-      cause == v1::StopRequested::CAUSE_GATE || operation.stop->code() == v1::RESULT_CODE_STAGING_FAILED;
-  if (!was_stopped_by_budget && !was_stopped_before_a_node && cause != v1::StopRequested::CAUSE_ALERT) return false;
-  if (was_stopped_by_budget && WereAllNodesBroken(operation)) return true;
-  bool any_repaired = false;
-  for (const NodeRun& run : operation.visits) {
-    if (!MayHaveChanged(operation, run.node)) continue;
-    if (!run.was_broken()) return false;
-    // A node that was not kept out of rotation still gives its clients errors, so it needs the rollback.
-    if (was_stopped_by_budget && !operation.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, run.node)) return false;
-    any_repaired = true;
-  }
-  return any_repaired;
 }
 
 absl::Duration TimeoutForOptionalReports(const v1::DrillSpec& spec) { return FromProto(spec.gate_deadline()) / 2; }

@@ -61,15 +61,6 @@ bool IsAway(const v1::ClusterFact& fact, const std::string& node);
 // Returns true if an operator or another operation keeps the server out of rotation. A repair leaves it that way.
 bool IsHeldByOthers(const Operation& operation, const ClusterView& view, const ServerRef& server);
 
-// Returns true if the operation has stopped, and a node that was down before its turn has not passed its health check
-// and its smoke test since. Such a node is not rolled back, because its previous release was no better.
-bool HasRepairFailed(const Operation& operation);
-
-// Returns true if the operation was stopped after it had changed only nodes that did not serve properly before, so that
-// a rollback would break them again. After a stop by the error budget, those nodes also have to be out of rotation,
-// unless all nodes were broken.
-bool StoppedAfterRepairs(const Operation& operation);
-
 // Returns how long to wait for a report or an agent that the operation can do without: half of the gate's deadline.
 absl::Duration TimeoutForOptionalReports(const v1::DrillSpec& spec);
 

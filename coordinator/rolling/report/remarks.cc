@@ -1,6 +1,7 @@
 #include "coordinator/rolling/report/remarks.h"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/traffic_window.h"
 #include "coordinator/rolling/repair/repair.h"
@@ -170,6 +172,24 @@ void RemarkOnCluster(const Operation& operation, RemarkList* remarks) {
   }
 }
 
+void RemarkOnChangesElsewhere(const Operation& operation, RemarkList* remarks) {
+  std::set<std::string> texts;
+  const auto add_findings = [&texts](const std::optional<v1::AuditEnded>& audit) {
+    if (!audit.has_value()) return;
+    for (const v1::AuditFinding& finding : audit->findings()) {
+      if (!finding.is_elsewhere()) continue;
+      texts.insert(absl::StrCat(finding.node(), finding.node().empty() ? "" : ": ", finding.text()));
+    }
+  };
+  for (const NodeRun& run : operation.visits) add_findings(run.audit);
+  add_findings(operation.audit);
+  for (const std::string& text : texts) AppendRemark(remarks, v1::REMARK_CODE_CHANGE_ELSEWHERE, "meanwhile, ", text);
+  for (const auto& [node, count] : operation.postponements) {
+    AppendRemark(remarks, v1::REMARK_CODE_CHANGE_ELSEWHERE, node, " was postponed ", FormatOccurrences(count),
+                 " because of trouble elsewhere; 'jettyfleet events' has the reason");
+  }
+}
+
 // Returns true if the new release has a version, but the description does not say where the application shows it.
 bool IsVersionUnverifiable(const Operation& operation, const ClusterView& view) {
   const v1::ResourceDescription* const resource = FindResource(view, operation.spec.resource());
@@ -185,10 +205,13 @@ void RemarkOnOutcome(const Operation& operation, v1::OperationState outcome, con
     AppendRemark(remarks, v1::REMARK_CODE_VERSION_NOT_VERIFIED,
                  "the running release was not verified over HTTP, because the description has no health.version");
   }
-  const bool omits_rollback = outcome == v1::OPERATION_STATE_FAILED && operation.policy.changes_release() &&
-                              ActionOnFailure(operation) == v1::ON_FAILURE_ROLLBACK &&
-                              (HasRepairFailed(operation) || StoppedAfterRepairs(operation));
-  if (omits_rollback) {
+  const v1::Consequence& consequence = ConsequenceOf(operation);
+  const bool has_failed = outcome == v1::OPERATION_STATE_FAILED;
+  if (has_failed && operation.policy.release == Policy::Release::kNew && consequence.blame() != v1::BLAME_CHANGE) {
+    AppendRemark(remarks, v1::REMARK_CODE_NOT_BLAMED,
+                 "the release is not recorded as failed, because nothing shows that it is the cause");
+  }
+  if (has_failed && consequence.omits_rollback()) {
     AppendRemark(
         remarks, v1::REMARK_CODE_ROLLBACK_OMITTED,
         "the changed nodes are not rolled back, because they were not serving with the previous release either");
@@ -208,6 +231,7 @@ std::vector<v1::Remark> Remarks(const Operation& operation, v1::OperationState o
   RemarkOnMonitoringGaps(operation, traffic, &remarks);
   RemarkOnRouting(operation, view, &remarks);
   RemarkOnCluster(operation, &remarks);
+  RemarkOnChangesElsewhere(operation, &remarks);
   for (v1::Remark& remark : SmokeTestRemarks(operation, view.description)) remarks.push_back(std::move(remark));
   for (v1::Remark& remark : ReleaseRemarks(operation)) remarks.push_back(std::move(remark));
   RemarkOnOutcome(operation, outcome, view, &remarks);

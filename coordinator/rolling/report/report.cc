@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/proto_time.h"
@@ -14,6 +15,7 @@
 #include "coordinator/hold/leases.h"
 #include "coordinator/rolling/duration/time_spent.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/node_task.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
@@ -156,7 +158,7 @@ v1::OperationState Outcome(const Operation& operation) {
   const v1::StopRequested::Cause cause = operation.stop->cause();
   // If Prometheus does not answer before any node was touched, the operation is refused instead of aborted.
   if (cause == v1::StopRequested::CAUSE_ALERTS_UNKNOWN && !operation.Touched()) return v1::OPERATION_STATE_REFUSED;
-  if (IsAborted(operation)) return v1::OPERATION_STATE_ABORTED;
+  if (ConsequenceOf(operation).next() == v1::Consequence::NEXT_ABORT) return v1::OPERATION_STATE_ABORTED;
   return operation.Touched() ? v1::OPERATION_STATE_FAILED : v1::OPERATION_STATE_REFUSED;
 }
 
@@ -180,6 +182,12 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
   if (operation.stop.has_value()) {
     report.set_reason(operation.stop->reason());
     report.set_code(operation.stop->code());
+    *report.mutable_consequence() = ConsequenceOf(operation);
+    // A node can fail after its turn, while another one is out.
+    for (v1::NodeReport& node : *report.mutable_nodes()) {
+      const bool has_failed = absl::c_linear_search(report.consequence().failed_nodes(), node.node());
+      if (has_failed && node.problem().empty()) node.set_problem(operation.stop->reason());
+    }
   }
   report.mutable_unit_failures()->Add(operation.unit_failures.begin(), operation.unit_failures.end());
   report.set_keeps_no_sessions(KeepsNoSessions(operation, view));

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/result_codes.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
@@ -16,17 +17,21 @@ constexpr char kPart[] = "-part";
 constexpr char kTry[] = "-try";
 
 bool Pauses(const Operation& rollout, v1::OperationState outcome) {
-  return outcome == v1::OPERATION_STATE_FAILED && ActionOnFailure(rollout) == v1::ON_FAILURE_PAUSE;
+  const bool may_go_on = ConsequenceOf(rollout).next() == v1::Consequence::NEXT_PAUSE || ResumesByItself(rollout);
+  return outcome == v1::OPERATION_STATE_FAILED && may_go_on;
 }
 
 std::vector<std::string> NodesLeft(const Operation& rollout) {
   std::vector<std::string> left;
   for (const std::string& node : rollout.nodes) {
     const bool done = std::any_of(rollout.visits.begin(), rollout.visits.end(), [&node](const NodeVisit& visit) {
-      return visit.node == node && visit.report.step() == v1::NODE_STEP_DONE;
+      // A node that was back in service has its change, even if trouble elsewhere has kept its audit from passing.
+      const bool is_back = visit.HasReached(v1::NODE_STEP_LB_READY) && visit.step != v1::NODE_STEP_NEXT;
+      return visit.node == node && (visit.report.step() == v1::NODE_STEP_DONE || is_back);
     });
     // A node that was withdrawn after its update gets clients only by passing through the procedure again.
-    const bool was_withdrawn = rollout.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, node);
+    const bool was_withdrawn =
+        rollout.HasSent(v1::ActionIssued::ROLE_KEEP_OUT, node) || FindHeldNode(rollout, node) != nullptr;
     if (!done || was_withdrawn) left.push_back(node);
   }
   return left;
@@ -41,8 +46,8 @@ std::optional<v1::Remark> RollbackRemark(const Operation& rollout) {
         return staged.action.has_stage_archive() && !before.empty() && before != spec.sha256() &&
                IsInPlace(rollout, staged.host);
       });
-  if (!has_replaced || rollout.policy.release != Policy::Release::kNew) return std::nullopt;
-  if (spec.on_failure() != v1::ON_FAILURE_ROLLBACK) {
+  if (!(has_replaced || spec.has_continues()) || rollout.policy.release != Policy::Release::kNew) return std::nullopt;
+  if (ConsequenceOf(rollout).next() != v1::Consequence::NEXT_ROLLBACK) {
     if (spec.cannot_go_back()) return std::nullopt;
     return MakeRemark(v1::REMARK_CODE_ROLLBACK_POSSIBLE,
                       absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
@@ -70,6 +75,11 @@ std::string SuccessorId(const v1::Predecessor& predecessor, absl::string_view su
 }
 
 }  // namespace
+
+bool ResumesByItself(const Operation& rollout) {
+  return ConsequenceOf(rollout).next() == v1::Consequence::NEXT_RETRY &&
+         rollout.policy.release == Policy::Release::kNew;
+}
 
 absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   // A continuation that was refused has changed nothing, so it can be tried again.
@@ -114,6 +124,13 @@ std::string FollowingRollbackId(const std::string& rollout_id) { return absl::St
 
 std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationState outcome) {
   if (!Pauses(rollout, outcome)) return outcome == v1::OPERATION_STATE_FAILED ? RollbackRemark(rollout) : std::nullopt;
+  if (ResumesByItself(rollout)) {
+    const std::string next = NextPartId(rollout.id, rollout.spec);
+    return MakeRemark(
+        v1::REMARK_CODE_RESUMES,
+        absl::StrCat("the site's problem is over, so rollout ", next,
+                     " starts the node once more and goes on; follow it with 'jettyfleet rollout watch ", next, "'"));
+  }
   const std::vector<std::string> left = NodesLeft(rollout);
   std::vector<std::string> ways;
   if (!left.empty()) {

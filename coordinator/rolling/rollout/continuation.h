@@ -11,6 +11,9 @@
 
 namespace jettyfleet {
 
+// Returns true if the coordinator continues the stopped rollout without being asked.
+bool ResumesByItself(const Operation& rollout);
+
 // Who and why are left to the caller. FailedPrecondition, in one line: it did not pause, or nothing is left of it.
 absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout);
 

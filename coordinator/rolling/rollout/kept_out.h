@@ -11,8 +11,8 @@
 
 namespace jettyfleet {
 
-// Returns true if a deployment was stopped by what clients got, or by the site's alerts.
-bool IsReleaseSuspect(const Operation& operation);
+// Returns true if a rollback follows the stop, and has to replace the node's release.
+bool AwaitsRollback(const Operation& operation, const std::string& node);
 
 // Returns true if the operation ends with the node's leases at load balancers in force.
 bool IsKeptOut(const Operation& operation, const std::string& node);
@@ -22,16 +22,10 @@ std::vector<std::string> NodesKeptOut(const Operation& operation);
 // Returns true if virtual IPs have to stay away from the node when the stopped operation ends.
 bool KeepsAddressesAway(const Operation& operation, const v1::ClusterDescription& description, const NodeVisit& run);
 
-// Returns true if the comparison of `node` with the other nodes has stopped the operation.
-bool WasFoundWorse(const Operation& operation, const std::string& node);
-
-// Returns the group of the node that was found worse, or else the latest group whose release was changed.
-std::vector<const NodeVisit*> NodesToWithdraw(const Operation& operation);
-
 // Describes the quarantine of `resource` on a node that the ended operation has left out of rotation. Its problem is
 // empty if nothing is known against the node, which then returns as soon as it passes its tests.
-v1::QuarantinedNode QuarantineAfter(const Operation& operation, const v1::ClusterDescription& description,
-                                    const std::string& node, const std::string& resource);
+v1::QuarantinedNode DescribeHold(const Operation& operation, const v1::ClusterDescription& description,
+                                 const std::string& node, const std::string& resource);
 
 // Returns the report's remarks on these nodes, which say how they return.
 std::vector<std::string> KeptOutRemarks(const Operation& operation, const v1::ClusterDescription& description);

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "absl/algorithm/container.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 
 namespace jettyfleet {
@@ -10,6 +11,7 @@ namespace jettyfleet {
 bool MayRollbackPassLate(const Operation& operation) {
   return operation.policy.tolerates_timeouts && operation.is_stopped() &&
          operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE &&
+         ConsequenceOf(operation).blame() == v1::BLAME_ENVIRONMENT &&
          absl::c_all_of(operation.nodes, [&](const std::string& node) { return IsInPlace(operation, node); });
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <set>
+#include <utility>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -12,9 +13,12 @@
 #include "common/proto_time.h"
 #include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/fleet/quarantine.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
+#include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
@@ -195,7 +199,10 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   *back->mutable_bake() = ToProto(std::min(FromProto(back->bake()), kLongestBakeBack));
   *spec.mutable_baseline() = ToProto(std::min(FromProto(spec.baseline()), kLongestBaselineBack));
   spec.clear_nodes();
-  spec.clear_start_deadline();
+  back->clear_on_failure_is_default();
+  // The test says nothing about a node if the release that it gets is not known to pass it.
+  const bool is_tested = DidPreviousReleasePassSmokeTest(earlier.empty() ? rollout : earlier.back());
+  back->set_smoke_test(is_tested ? v1::SMOKE_TEST_MODE_NO_TRIAL : v1::SMOKE_TEST_MODE_OFF);
   // What it goes back to was good before: it is compared with nothing that is being taken back.
   spec.mutable_budget()->set_slower_percent(0);
   TakeBack(rollout, &spec);
@@ -208,10 +215,15 @@ absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::ve
   return spec;
 }
 
-v1::DrillSpec AutomaticRollbackOf(const Operation& rollout) {
-  v1::DrillSpec spec = *RollbackOf(rollout);
-  spec.mutable_rollout()->set_is_automatic(true);
-  return spec;
+std::optional<v1::DrillSpec> AutomaticRollbackOf(const Operation& rollout, const std::vector<Operation>& earlier) {
+  if (ConsequenceOf(rollout).next() != v1::Consequence::NEXT_ROLLBACK || !rollout.end.has_value() ||
+      rollout.end->state() != v1::OPERATION_STATE_FAILED) {
+    return std::nullopt;
+  }
+  absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, earlier);
+  if (!spec.ok()) return std::nullopt;
+  spec->mutable_rollout()->set_is_automatic(true);
+  return *std::move(spec);
 }
 
 absl::Status CannotGoBackError(const std::string& release) {
@@ -262,6 +274,17 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
   back->mutable_nodes()->Assign(nodes.begin(), nodes.end());
 }
 
+void LeaveOutNodesThatFailedRollback(const Operation& rollout, const ClusterView& view, v1::DrillSpec* back) {
+  const v1::Deployment* const deployment = FindBy(view.deployments, &v1::Deployment::operation_id, rollout.id);
+  if (deployment == nullptr || !deployment->has_failed()) return;
+  std::vector<std::string> nodes(back->nodes().begin(), back->nodes().end());
+  std::erase_if(nodes, [&](const std::string& node) {
+    return absl::c_linear_search(deployment->rollback().failed_nodes(), node) &&
+           FindQuarantine(view, node, back->resource()) != nullptr;
+  });
+  if (!nodes.empty()) back->mutable_nodes()->Assign(nodes.begin(), nodes.end());
+}
+
 void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back) {
   const HostView* const dc = DcView(view);
   const v1::ResourceDescription* const resource = FindResource(view, back->resource());
@@ -273,12 +296,6 @@ void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back) {
   });
   if (available < 2) return;
   back->set_min_serving(std::min(back->min_serving(), std::max(resource->min_serving(), available - 1)));
-}
-
-bool WantsRollback(const Operation& rollout) {
-  return rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_FAILED &&
-         ActionOnFailure(rollout) == v1::ON_FAILURE_ROLLBACK && !HasRepairFailed(rollout) &&
-         !StoppedAfterRepairs(rollout) && RollbackOf(rollout).ok();
 }
 
 void NoteRelease(const Operation& ended, std::map<std::string, ClusterView::NewRelease>* releases) {
@@ -294,7 +311,7 @@ void NoteRelease(const Operation& ended, std::map<std::string, ClusterView::NewR
                                      [&ended](const std::string& node) { return IsInPlace(ended, node); });
     if (ended.end->state() == v1::OPERATION_STATE_PASSED || (is_gone && !ended.nodes.empty())) return;
     (*releases)[resource] = {rollout.rolls_back(), rollout.name(), ended.ended_at};
-  } else if (RollbackOf(ended).ok() && !WantsRollback(ended)) {
+  } else if (RollbackOf(ended).ok() && !AutomaticRollbackOf(ended).has_value()) {
     ClusterView::NewRelease& release = (*releases)[resource] = {ended.id, ReleaseWords(rollout), ended.ended_at};
     for (const v1::RolloutPart& part : PartsOf(rollout)) {
       if (ReleaseKindOf(part) == v1::RELEASE_KIND_FILE) release.files[part.target()] = part.sha256();

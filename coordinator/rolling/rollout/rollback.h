@@ -3,6 +3,7 @@
 #define JETTYFLEET_COORDINATOR_ROLLING_ROLLOUT_ROLLBACK_H_
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -20,9 +21,8 @@ namespace jettyfleet {
 // FailedPrecondition, in one line: it is no rollout of an archive, has not ended, or there is nothing to go back to.
 absl::StatusOr<v1::DrillSpec> RollbackOf(const Operation& rollout, const std::vector<Operation>& earlier = {});
 
-// Returns the specification of the rollback that automatically follows a failed rollout. WantsRollback must be true for
-// it.
-v1::DrillSpec AutomaticRollbackOf(const Operation& rollout);
+// Returns the rollback that follows the ended rollout by itself, or nullopt if none does. `earlier` is as above.
+std::optional<v1::DrillSpec> AutomaticRollbackOf(const Operation& rollout, const std::vector<Operation>& earlier = {});
 
 // Returns the refusal of a rollback that would remove `release`, which is marked with --cannot-go-back.
 absl::Status CannotGoBackError(const std::string& release);
@@ -33,13 +33,13 @@ void AddCaughtUp(const Operation& rollout, const v1::ListOperationsResponse& lat
                  const std::vector<v1::Deployment>& deployments, const std::set<std::string>& stored,
                  v1::DrillSpec* back);
 
+// Lets a person roll back the other nodes of a failed release after its rollback has stopped at a broken node. That
+// node has its previous release already, and would stop the rollback again. It stays in if no other node is left.
+void LeaveOutNodesThatFailedRollback(const Operation& rollout, const ClusterView& view, v1::DrillSpec* back);
+
 // A rollback inherits the `min_serving` of its deployment. If too few nodes are left for that, this lowers it as far as
 // necessary, but not below the value in the current description.
 void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back);
-
-// It ended in a way after which its own spec wants it taken back, and there is something to go back to. Not when an
-// operator ended it: whoever aborts says what comes next.
-bool WantsRollback(const Operation& rollout);
 
 // `releases`, by resource, after that operation has ended. A rollout that is taken back by itself counts only once that
 // has failed.

@@ -19,6 +19,7 @@ void AddRollbackSummary(const v1::OperationReport& rollback, v1::OperationReport
   summary->set_state(rollback.state());
   summary->set_reason(rollback.reason());
   summary->set_code(rollback.code());
+  *summary->mutable_failed_nodes() = rollback.consequence().failed_nodes();
   if (!rollback.has_ended_at()) return;
   const auto is_outdated = [&rollback](const v1::Remark& remark) {
     return IsOutdatedByEndedRollback(remark.code(), rollback.state());

@@ -93,20 +93,13 @@ absl::Time WatchedUntil(const Operation& operation) {
   if (operation.visits.empty() || operation.Current() != nullptr) {
     return absl::InfinitePast();
   }
-  // A rollback goes on at once while the release that it removes still has clients on other nodes.
-  const bool is_urgent = operation.policy.release == Policy::Release::kPrevious && !operation.policy.compares_traffic &&
-                         !operation.AllVisited();
-  return WatchedSince(operation) + (is_urgent ? absl::ZeroDuration() : FromProto(operation.spec.rollout().bake()));
-}
-
-bool IsStopInconclusive(const Operation& operation) {
-  return operation.stop.has_value() &&
-         (operation.stop->during_site_problem() || operation.stop->code() == v1::RESULT_CODE_STILL_STARTING);
-}
-
-v1::OnFailure ActionOnFailure(const Operation& operation) {
-  const v1::OnFailure requested = operation.spec.rollout().on_failure();
-  return requested == v1::ON_FAILURE_ROLLBACK && IsStopInconclusive(operation) ? v1::ON_FAILURE_PAUSE : requested;
+  const absl::Duration bake = FromProto(operation.spec.rollout().bake());
+  if (!operation.policy.is_urgent || operation.AllVisited()) return WatchedSince(operation) + bake;
+  // A rollback hurries while the release that it removes still has clients. After a failed deployment, the previous
+  // release was serving a moment ago.
+  const bool is_unproven =
+      !operation.spec.rollout().is_automatic() && operation.visits.front().Group() == operation.visits.back().Group();
+  return WatchedSince(operation) + (is_unproven ? std::min(bake, kFirstBakeOfRollback) : absl::ZeroDuration());
 }
 
 std::size_t CanaryCount(const v1::RolloutSpec& rollout) {
@@ -160,36 +153,9 @@ bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, co
   return operation.policy.changes_release() && dc != nullptr && IsAway(dc->report.cluster(), node);
 }
 
-bool IsAborted(const Operation& operation) {
-  if (!operation.stop.has_value()) return false;
-  switch (operation.stop->code()) {
-    case v1::RESULT_CODE_ABORTED_BY_OPERATOR:
-    case v1::RESULT_CODE_TOO_MANY_CONNECTIONS:
-    case v1::RESULT_CODE_WINDOW_CLOSED:
-    case v1::RESULT_CODE_ALERTS_UNKNOWN:
-      return true;
-    case v1::RESULT_CODE_ROUTING_FAULT:
-      // A routing fault counts as an abort once a node was changed, so that no rollback follows and meets the same
-      // fault.
-      return absl::c_any_of(operation.visits,
-                            [&operation](const NodeRun& run) { return MayHaveChanged(operation, run.node); });
-    default:
-      return false;
-  }
-}
-
-bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit) {
-  if (!operation.policy.changes_release() || ActionOnFailure(operation) != v1::ON_FAILURE_ROLLBACK) return false;
-  const bool fails = operation.stop.has_value() && !IsAborted(operation);
-  return fails && !HasRepairFailed(operation) && MayHaveChanged(operation, visit.node) &&
-         HasChanged(PartChangesOnNode(operation, visit.node));
-}
-
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer) {
   return absl::StrCat(operation.id, "/", node, "/keep-", balancer);
 }
-
-namespace {}  // namespace
 
 std::vector<v1::PartRelease> PartChangesOnNode(const Operation& operation, const std::string& node) {
   const v1::RolloutSpec& rollout = operation.spec.rollout();

@@ -34,13 +34,6 @@ absl::Time WatchedUntil(const Operation& operation);
 // Returns when the bake of the last node began. It begins again after the coordinator's restart.
 absl::Time WatchedSince(const Operation& operation);
 
-// Returns true if the operation has stopped for a reason that says nothing against its release: the entire site had a
-// problem, or the release was still starting.
-bool IsStopInconclusive(const Operation& operation);
-
-// Returns what follows if the operation fails. After an inconclusive stop it pauses instead of rolling back.
-v1::OnFailure ActionOnFailure(const Operation& operation);
-
 // How many nodes are visited before all others.
 std::size_t CanaryCount(const v1::RolloutSpec& rollout);
 
@@ -63,13 +56,6 @@ std::string VersionOf(const ClusterView& view, const std::string& resource, cons
 // Returns true if the node is off or in standby during a change of the release, so that the cluster's release rule
 // keeps it from serving until it has caught up.
 bool IsLeftToReleaseRule(const Operation& operation, const ClusterView& view, const std::string& node);
-
-// Returns true if the operation has stopped for a reason that says nothing against the release, so that no rollback
-// follows.
-bool IsAborted(const Operation& operation);
-
-// The rollout fails, a rollback follows by itself, and what was rolled out may be in place on the node.
-bool MayBeLeftForRollback(const Operation& operation, const NodeVisit& visit);
 
 // What the action is for that keeps clients away from such a node, at the load balancer of that name.
 std::string KeepPurpose(const Operation& operation, const std::string& node, const std::string& balancer);

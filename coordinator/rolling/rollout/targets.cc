@@ -6,11 +6,12 @@
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/repair/repair.h"
-#include "coordinator/rolling/rollout/kept_out.h"
 #include "coordinator/rolling/rollout/rollback.h"
+#include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
@@ -67,11 +68,13 @@ std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback) {
   const v1::OperationState state = rollback.end->state();
   const bool by_itself = rollback.spec.rollout().is_automatic();
   const bool goes_on = state == v1::OPERATION_STATE_FAILED || (state == v1::OPERATION_STATE_REFUSED && by_itself);
-  // Another try would give further nodes a release that has just failed its tests again.
-  const v1::StopRequested::Cause cause = rollback.stop.value_or(v1::StopRequested()).cause();
-  const bool has_failed_test = !rollback.spec.rollout().suspect_nodes().empty() &&
-                               (cause == v1::StopRequested::CAUSE_SMOKE_TEST || IsReleaseSuspect(rollback));
-  if (!goes_on || has_failed_test) return std::nullopt;
+  // A node may also fail after the stop, while it is being returned to service.
+  const bool has_node_failed = absl::c_any_of(rollback.visits, [&rollback](const NodeRun& run) {
+    const v1::SmokeTestResult* const verdict = SmokeVerdictOn(rollback, run.node);
+    const bool is_unhealthy = run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) && !run.HasReached(v1::NODE_STEP_HTTP_READY);
+    return IsInPlace(rollback, run.node) && (is_unhealthy || (verdict != nullptr && !verdict->passed()));
+  });
+  if (!goes_on || ConsequenceOf(rollback).next() != v1::Consequence::NEXT_RETRY || has_node_failed) return std::nullopt;
   std::vector<std::string> not_visited;
   std::vector<std::string> not_changed;
   for (const std::string& node : rollback.spec.nodes()) {

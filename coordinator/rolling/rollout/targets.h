@@ -26,7 +26,7 @@ std::set<std::string> WhoComesFirst(const Operation& operation, const ClusterVie
 
 // What a rollback that did not come to its end goes on with, under the id of its next try: the nodes that it did not
 // come to, and then those that it could not change. Nothing where all have what they had, where an operator ended it,
-// and after three tries; nor where an operator asked for it and it was refused.
+// and after three tries; nor where an operator asked for it and it was refused, or a node has failed with its release.
 std::optional<v1::DrillSpec> NextTryOf(const Operation& rollback);
 
 }  // namespace jettyfleet

@@ -25,8 +25,7 @@ bool IsSuspect(const v1::DrillSpec& spec, const std::string& node) {
 
 bool TestsEveryNode(const Operation& operation) {
   const v1::SmokeTestMode mode = operation.spec.rollout().smoke_test();
-  return operation.policy.smoke_tests == Policy::SmokeTests::kEveryNode &&
-         (mode == v1::SMOKE_TEST_MODE_ON || mode == v1::SMOKE_TEST_MODE_NO_TRIAL);
+  return operation.policy.changes_nodes && (mode == v1::SMOKE_TEST_MODE_ON || mode == v1::SMOKE_TEST_MODE_NO_TRIAL);
 }
 
 std::vector<SmokeAttempt> ToSmokeAttempts(const Operation& operation, const std::vector<const IssuedAction*>& actions) {
@@ -52,7 +51,7 @@ Trial TrialFor(const Operation& operation, const std::string& node, const std::s
   const v1::RolloutSpec& rollout = operation.spec.rollout();
   const bool is_suspect = IsSuspect(operation.spec, node);
   if (rollout.smoke_test() != v1::SMOKE_TEST_MODE_ON ||
-      (is_suspect && operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes))
+      (is_suspect && operation.policy.release == Policy::Release::kPrevious))
     return {};
   const bool has_any_passed = absl::c_any_of(operation.actions, [&resource](const IssuedAction& action) {
     const v1::RunSmokeTest& trial = action.action.run_smoke_test();
@@ -107,7 +106,7 @@ bool AreAttemptsOver(const Operation& operation, const std::vector<const IssuedA
 std::optional<SmokeTestPlan> DueSmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                                           const std::string& node, const std::string& resource) {
   const v1::DrillSpec& spec = operation.spec;
-  const bool is_suspect = operation.policy.runs_smoke_tests() && IsSuspect(spec, node);
+  const bool is_suspect = operation.policy.changes_nodes && IsSuspect(spec, node);
   if (!is_suspect && !TestsEveryNode(operation)) return std::nullopt;
   const bool goes_back = spec.rollout().goes_back() || !spec.rollout().rolls_back().empty();
   const bool has_new_release = (operation.policy.changes_release() || is_suspect) && !goes_back;
@@ -144,11 +143,6 @@ bool IsClearedBySmokeTest(const Operation& operation, const v1::ClusterDescripti
   return SmokeStateOf(operation, description, node, resource) == SmokeState::kCleared;
 }
 
-bool HasFailedCheckBeforeUndrain(const Operation& operation, const std::string& node) {
-  return operation.stop.has_value() && operation.stop->code() == v1::RESULT_CODE_SMOKE_TEST_FAILED &&
-         operation.stop->node() == node;
-}
-
 const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std::string& node) {
   std::map<std::string, const v1::SmokeTestResult*> latest;
   for (const IssuedAction& action : operation.actions) {
@@ -159,6 +153,17 @@ const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std:
     if (!verdict->passed()) return verdict;
   }
   return latest[operation.spec.resource()];
+}
+
+bool DidPreviousReleasePassSmokeTest(const Operation& deployment) {
+  bool has_passed = false;
+  for (const IssuedAction& action : deployment.actions) {
+    const bool is_trial = action.action.run_smoke_test().is_trial();
+    if (!is_trial || !action.Answered(v1::ActionResult::OUTCOME_DONE)) continue;
+    if (!HasPassedSmokeTest(action.result)) return false;
+    has_passed = true;
+  }
+  return has_passed;
 }
 
 absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& node) {
@@ -174,14 +179,18 @@ absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& 
 std::vector<v1::Remark> SmokeTestRemarks(const Operation& operation, const v1::ClusterDescription& description) {
   const std::string& resource = operation.spec.resource();
   const std::optional<SmokeTestPlan> plan = PlanSmokeTest(description, resource, operation.policy.changes_release());
-  if (!operation.policy.runs_smoke_tests() || !plan.has_value() || !operation.Touched()) return {};
-  if (operation.policy.smoke_tests == Policy::SmokeTests::kSuspectNodes) {
+  if (!operation.policy.changes_nodes || !plan.has_value() || !operation.Touched()) return {};
+  const bool is_rollback = operation.policy.release == Policy::Release::kPrevious;
+  if (is_rollback && !operation.spec.rollout().suspect_nodes().empty()) {
     return {MakeRemark(v1::REMARK_CODE_ROLLBACK_IS_TESTED,
                        "this rollback tests the nodes, because it restores a release that has failed before")};
   }
   if (operation.spec.rollout().smoke_test() == v1::SMOKE_TEST_MODE_OFF) {
     return {MakeRemark(v1::REMARK_CODE_SMOKE_TEST_SKIPPED,
-                       "nodes returned to service without a smoke test, because of --smoke-test off")};
+                       is_rollback
+                           ? "nodes returned to service without a smoke test, because it was turned off, or the "
+                             "previous release is not known to pass it"
+                           : "nodes returned to service without a smoke test, because of --smoke-test off")};
   }
   if (!TestsEveryNode(operation) || !plan->is_implicit) return {};
   std::map<std::string, std::vector<std::string>> nodes_by_reason;

@@ -39,13 +39,12 @@ SmokeState SmokeStateOf(const Operation& operation, const v1::ClusterDescription
 bool IsClearedBySmokeTest(const Operation& operation, const v1::ClusterDescription& description,
                           const std::string& node, const std::string& resource);
 
-// Returns true if a step has stopped the operation because the node failed a check before `undrain`. Any step can do
-// that with RESULT_CODE_SMOKE_TEST_FAILED.
-bool HasFailedCheckBeforeUndrain(const Operation& operation, const std::string& node);
-
 // Returns the verdict for the node's report: a failed test of any application, or else that of the operation's own.
 // Returns null if there is none.
 const v1::SmokeTestResult* SmokeVerdictOn(const Operation& operation, const std::string& node);
+
+// Returns true if the deployment has tried the smoke test before its first change, and every node has passed the trial.
+bool DidPreviousReleasePassSmokeTest(const Operation& deployment);
 
 // Returns how long the node's smoke tests have taken, or may still take. That time is not part of its recovery.
 absl::Duration TimeForSmokeTests(const Operation& operation, const std::string& node);

@@ -1,38 +1,43 @@
 #include "coordinator/rolling/steps/allow_release.h"
 
+#include <algorithm>
 #include <string>
 
-#include "absl/strings/str_cat.h"
+#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
-#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/node/release_rule.h"
 #include "coordinator/rolling/rollout/releases.h"
+#include "coordinator/rolling/steps/plan_nodes.h"
 
 namespace jettyfleet {
 namespace {
 
-// The agent refuses a rule that would stop an instance. This fails with the name of a node that was absent when the
-// nodes were planned and has an instance now. It returns Done if there is no such node.
-StepResult CheckForReturnedNode(const IssuedAction& refused, StepContext* context) {
-  if (context->op.absent_nodes.empty() || context->dc == nullptr || context->resource == nullptr) {
+// A node that keeps coming and going must not keep the operation in its preparation for ever.
+constexpr int kMostPlans = 4;
+
+// The agent refuses a rule that would stop an instance. If a node that was absent when the nodes were planned has an
+// instance now, this plans them again. It returns Done if there is no such node.
+StepResult IncludeReturnedNode(const IssuedAction& refused, StepContext* context) {
+  const Operation& operation = context->op;
+  if (operation.absent_nodes.empty() || operation.plans >= kMostPlans || context->dc == nullptr ||
+      context->resource == nullptr) {
     return StepResult::Done();
   }
-  const absl::Time deadline = refused.ended_at + kMarkPatience;
-  if (context->dc->fresh.cluster < refused.ended_at && context->now < deadline) {
-    context->Ask(*context->dc, Reach::Fact::kCluster, kGatePoll, refused.ended_at);
-    context->WakeAt(deadline);
-    return StepResult::Waiting("the DC to report where instances run").Until(deadline);
+  const v1::ClusterFact& fact = context->dc->report.cluster();
+  const bool is_fresh = context->dc->fresh.cluster >= refused.ended_at;
+  bool is_starting = false;
+  for (const std::string& node : operation.absent_nodes) {
+    if (is_fresh && StartedOn(fact, *context->resource).contains(node)) return RecordNodePlan(context);
+    is_starting = is_starting || HoldsInstance(fact, *context->resource, node);
   }
-  for (const std::string& node : context->op.absent_nodes) {
-    if (!HoldsInstance(context->dc->report.cluster(), *context->resource, node)) continue;
-    return StepResult::Failed(
-        v1::RESULT_CODE_CLUSTER_CHANGED,
-        absl::StrCat("Pacemaker started ", context->resource->name(), " on node ", node,
-                     " while the release was being prepared for the other nodes (", refused.result.message(), ")",
-                     context->op.spec.rollout().is_automatic() ? "" : "; run the command again"));
-  }
-  return StepResult::Done();
+  const absl::Time deadline =
+      std::max(refused.ended_at, operation.resumed_at) + FromProto(operation.spec.gate_deadline());
+  if (context->now >= deadline || (is_fresh && !is_starting && fact.idle() == v1::ANSWER_YES))
+    return StepResult::Done();
+  context->Ask(*context->dc, Reach::Fact::kCluster, kGatePoll, refused.ended_at);
+  context->WakeAt(deadline);
+  return StepResult::Waiting("the DC to report where instances run").Until(deadline);
 }
 
 StepResult AllowOldAndNewRelease(StepContext* context) {
@@ -42,7 +47,7 @@ StepResult AllowOldAndNewRelease(StepContext* context) {
   const std::string purpose = AdmitPurpose(context->op);
   const IssuedAction* const write = context->op.LastAttempt(purpose);
   if (write != nullptr && write->Answered(v1::ActionResult::OUTCOME_REFUSED)) {
-    RETURN_UNLESS_DONE(CheckForReturnedNode(*write, context));
+    RETURN_UNLESS_DONE(IncludeReturnedNode(*write, context));
   }
   return AddContextToCibWriteFailure(
       "the location rule that restricts which release may run",

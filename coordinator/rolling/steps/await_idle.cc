@@ -1,6 +1,8 @@
 #include "coordinator/rolling/steps/await_idle.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -19,8 +21,12 @@ bool IsServingCountRestored(const NodeRun& run, const StepContext& context) {
   const std::vector<Application> applications = ApplicationsOf(context.op, context.view);
   if (applications.empty() || context.dc == nullptr || context.dc->fresh.cluster < since) return false;
   return absl::c_all_of(applications, [&](const Application& application) {
-    return CountPeers(context.view, *application.resource, {.since = since}).healthy.size() ==
-           application.holders.size();
+    const std::set<std::string> healthy = CountPeers(context.view, *application.resource, {.since = since}).healthy;
+    if (!context.op.policy.changes_nodes) return healthy.size() == application.holders.size();
+    // The next node's gate waits for the other nodes.
+    const std::string& spare = SeenOf(run, application).instance_went_to;
+    const bool had_instance = HoldersBefore(context.op, run, application).contains(run.node);
+    return !had_instance || healthy.contains(spare.empty() ? run.node : spare);
   });
 }
 

@@ -20,12 +20,9 @@ StepResult RecordEndOfRepairs(const NodeRun& run, StepContext* context) {
   return context->RecordMilestone(run.node, v1::NODE_STEP_REPAIRS_DONE);
 }
 
-// Pacemaker reports a start before the application answers. A rollback does not wait for that, because the release that
-// it removes may still have clients on other nodes.
+// Pacemaker reports a start before the application answers.
 StepResult AwaitSpareNode(const NodeRun& run, const StepContext& context) {
-  if (run.instance_went_to.empty() || context.resource == nullptr || context.op.policy.tolerates_timeouts) {
-    return StepResult::Done();
-  }
+  if (run.instance_went_to.empty() || context.resource == nullptr) return StepResult::Done();
   const HostView* const spare = ConnectedNode(context.view, run.instance_went_to);
   const bool serves = spare != nullptr && spare->fresh.http >= run.Reached(v1::NODE_STEP_CLUSTER_START) &&
                       HttpHealthy(*spare, *context.resource) == v1::ANSWER_YES;
@@ -36,9 +33,9 @@ StepResult AwaitSpareNode(const NodeRun& run, const StepContext& context) {
 
 StepResult AwaitIdleAfterRepair(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
+  RETURN_UNLESS_DONE(AwaitSpareNode(run, *context));
   if (AwaitsMoreRepairs(context->op, context->view)) return StepResult::Done();
   if (!IsClusterIdleAgain(run, *context)) return StepResult::Waiting("the cluster to be idle");
-  RETURN_UNLESS_DONE(AwaitSpareNode(run, *context));
   return RecordEndOfRepairs(run, context);
 }
 

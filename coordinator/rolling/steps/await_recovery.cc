@@ -26,7 +26,9 @@ StepResult AwaitRecovery(const NodeRun& run, StepContext* context) {
   const std::string log = DescribeStartingLog(run, /*lines=*/1, *context);
   if (log.empty() || !IsStillStarting(run, *context))
     return StepResult::Waiting(WaitsFor(context->op, context->view, run));
-  return StepResult::Waiting(absl::StrCat("the new release to finish starting", log));
+  return StepResult::Waiting(
+      absl::StrCat(context->op.policy.release == Policy::Release::kNew ? "the new release" : "the application",
+                   " to finish starting", log));
 }
 
 }  // namespace

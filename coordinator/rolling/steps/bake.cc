@@ -1,15 +1,18 @@
 #include "coordinator/rolling/steps/bake.h"
 
+#include <csignal>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
+#include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/timing.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/node/site_wait.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -29,24 +32,41 @@ std::vector<const NodeRun*> NodesToWatchDuringBake(const Operation& operation) {
   return runs;
 }
 
-// Returns true if a report made during the bake time shows that the application has stopped on the node, or serves the
-// wrong release. A failed health check of a running application is left to the comparison of nodes, where there is one.
-bool HasStoppedAnswering(const NodeRun& run, const Application& application, const StepContext& context) {
-  const HostView* const host = ConnectedNode(context.view, run.node);
-  if (host == nullptr || host->fresh.http < WatchedSince(context.op)) return false;
-  if (!SeenOf(run, application).instance_went_to.empty()) return false;
-  if (application.is_own && ServesRelease(context.op, *application.resource, *host) == v1::ANSWER_NO) return true;
-  const bool is_compared = context.op.policy.compares_traffic && context.op.policy.has_error_budget &&
-                           UnitActive(*host, *application.resource) == v1::ANSWER_YES;
-  return !is_compared && HttpHealthy(*host, *application.resource) == v1::ANSWER_NO;
+// Returns true if the unit's process has ended by itself since it passed its health check. Jetty often exits with 143
+// when it is told to stop, so only Pacemaker can say whether that was a failure.
+bool HasCrashed(const v1::UnitFact& unit, const Milestones& seen) {
+  constexpr int kExitCodeAfterSigterm = 128 + SIGTERM;
+  if (unit.sub_state() == "auto-restart") return true;
+  const v1::UnitFailure& failure = unit.last_failure();
+  const bool was_told_to_stop =
+      failure.exit_code() == kExitCodeAfterSigterm || failure.signal() == SIGTERM || failure.result() == "timeout";
+  return !failure.result().empty() && !was_told_to_stop && seen.HasReached(v1::NODE_STEP_HTTP_READY) &&
+         FromProto(failure.at()) >= seen.Reached(v1::NODE_STEP_HTTP_READY);
 }
 
-StepResult CheckHealthDuringBake(const NodeRun& run, const StepContext& context) {
+// Fails if an application has crashed on the node or serves the wrong release, and waits while one does not run for
+// another reason. A failed health check of a running application is left to the comparison of nodes.
+StepResult CheckHealthDuringBake(const NodeRun& run, absl::Time end, const StepContext& context) {
+  const HostView* const host = ConnectedNode(context.view, run.node);
+  if (host == nullptr || host->fresh.http < WatchedSince(context.op)) return StepResult::Done();
   for (const Application& application : ApplicationsOn(context.op, context.view, run)) {
-    if (!HasStoppedAnswering(run, application, context)) continue;
-    return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
-                              absl::StrCat(application.is_own ? "" : application.resource->name() + " on ", "node ",
-                                           run.node, " stopped responding as expected during the bake time"));
+    const v1::ResourceDescription& resource = *application.resource;
+    const v1::UnitFact* const unit = UnitOf(*host, resource);
+    if (unit == nullptr || !SeenOf(run, application).instance_went_to.empty()) continue;
+    const std::string subject = absl::StrCat(application.is_own ? "" : resource.name() + " on ", "node ", run.node);
+    const bool has_wrong_release = application.is_own && ServesRelease(context.op, resource, *host) == v1::ANSWER_NO;
+    if (has_wrong_release || HasCrashed(*unit, SeenOf(run, application))) {
+      return StepResult::Failed(v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
+                                absl::StrCat(subject, " stopped responding as expected during the bake time"))
+          .WithNode(run.node);
+    }
+    if (UnitActive(*host, resource) != v1::ANSWER_NO) continue;
+    const absl::Time deadline = end + TroubleTimeout(context.op);
+    if (context.now < deadline) return StepResult::Waiting(absl::StrCat(subject, " to run again")).Until(deadline);
+    return StepResult::Failed(v1::RESULT_CODE_CLUSTER_CHANGED,
+                              absl::StrCat(subject,
+                                           " was stopped during the bake time, and Pacemaker has not started "
+                                           "it again; 'crm_simulate -sL' shows the reason"));
   }
   return StepResult::Done();
 }
@@ -87,11 +107,16 @@ StepResult WatchNodesForBakeTime(StepContext* context) {
   context->WakeAt(end);
   const std::vector<const NodeRun*> runs = NodesToWatchDuringBake(operation);
   StepResult waiting = AwaitEndOfBake(runs, end, context);
+  if (waiting.failed()) return waiting;
+  // Once the bake time is over, the next node's gate and the final audit look at the nodes.
+  const bool has_gone_on = operation.audit_began_at != absl::InfinitePast() || !operation.paused_by.empty();
+  if (!waiting.done() || !has_gone_on) {
+    for (const NodeRun* const run : runs) waiting.Merge(CheckHealthDuringBake(*run, end, *context));
+  }
   if (waiting.done() || waiting.failed()) return waiting;
   if (context->now >= end) context->WakeAt(context->now + kGatePoll);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll);
   context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
-  for (const NodeRun* const run : runs) RETURN_UNLESS_DONE(CheckHealthDuringBake(*run, *context));
   return waiting;
 }
 

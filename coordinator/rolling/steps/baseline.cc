@@ -12,6 +12,7 @@
 #include "coordinator/rolling/audit/audit.h"
 #include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/model/traffic_window.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/node/audit_run.h"
 #include "coordinator/rolling/node/gate_check.h"
 #include "coordinator/rolling/node/leftover_survey.h"
@@ -132,7 +133,7 @@ StepResult TakeBaseline(const NodeRun& run, StepContext* context) {
   // The deadline counts from the start of this step at the earliest, because the traffic measurement may have begun
   // with the previous node's return and be over already.
   const absl::Time deadline =
-      std::max(context->op.Since(run, v1::NODE_STEP_BASELINE), end) + FromProto(context->op.spec.gate_deadline());
+      std::max(context->op.Since(run, v1::NODE_STEP_BASELINE), end) + TroubleTimeout(context->op);
   RETURN_UNLESS_DONE(AwaitFirstProbeResponse(run, deadline, context));
   RETURN_UNLESS_DONE(RecordAuditBaseline(run, deadline, context));
   RETURN_UNLESS_DONE(traffic);

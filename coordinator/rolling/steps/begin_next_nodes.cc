@@ -13,6 +13,7 @@
 #include "coordinator/fleet/facts.h"
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/trouble_elsewhere.h"
 #include "coordinator/rolling/rollout/rollout.h"
 #include "coordinator/rolling/rollout/targets.h"
 #include "coordinator/rolling/rollout/visit_order.h"
@@ -29,7 +30,7 @@ StepResult AwaitFreshDcReport(StepContext* context) {
   absl::Time since = std::max(interrupted_until, operation.began_at);
   for (const NodeRun& run : operation.visits) since = std::max(since, run.ended_at);
   context->AskAllNodes(Reach::Fact::kCluster, kGatePoll, since);
-  const absl::Time deadline = since + FromProto(operation.spec.gate_deadline());
+  const absl::Time deadline = since + TroubleTimeout(operation);
   context->WakeAt(deadline);
   // The deadline does not apply before the first node, because staging a release may have used it up, and no node is
   // out of service yet.

@@ -9,7 +9,6 @@
 #include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/node/lb_servers.h"
-#include "coordinator/rolling/node/unverified_release.h"
 
 namespace jettyfleet {
 namespace {
@@ -25,9 +24,6 @@ StepResult ExtendLbLease(const LbDrain& drain, const LeasedServer& server, StepC
 
 StepResult ExtendLbLeases(const NodeRun& run, StepContext* context) {
   if (IsInPlace(context->op, run.node)) return StepResult::Done();
-  // If no node serves at all, the leases are not extended, because clients are then better off reaching even an
-  // unverified release.
-  if (run.health == v1::NODE_HEALTH_SICK && !AnyPeerTakesClients(*context)) return StepResult::Done();
   const LbDrain drain = BuildLbDrain(context->op, context->view, run);
   StepResult all = StepResult::Done();
   for (const LeasedServer& server : drain.servers) {
@@ -42,6 +38,12 @@ StepResult ExtendLbLeases(const NodeRun& run, StepContext* context) {
 const Step kExtendLbLeasesStep = {
     .name = "extend lb leases",
     .state = v1::NODE_STEP_LEAVE,
+    .run = ExtendLbLeases,
+};
+
+const Step kExtendLbLeasesBeforeStopStep = {
+    .name = "extend lb leases",
+    .state = v1::NODE_STEP_MAINT,
     .run = ExtendLbLeases,
 };
 

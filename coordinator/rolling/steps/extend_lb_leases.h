@@ -9,6 +9,9 @@ namespace jettyfleet {
 
 extern const Step kExtendLbLeasesStep;
 
+// A restart changes the node by stopping it, so it needs the step before the eviction.
+extern const Step kExtendLbLeasesBeforeStopStep;
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_STEPS_EXTEND_LB_LEASES_H_

@@ -43,6 +43,11 @@ absl::StatusOr<std::set<std::string>> ChooseTargetNodes(const std::vector<std::s
   const v1::DrillSpec& spec = context.op.spec;
   std::set<std::string> wanted(spec.nodes().begin(), spec.nodes().end());
   if (TraitsOf(spec).aimed_at_dc) wanted = {context.dc->host};
+  if (spec.rollout().has_continues() && context.op.policy.changes_release()) {
+    // The deployment may have paused because a node went away. That node catches up when it returns.
+    const auto is_away = [&](const std::string& node) { return IsAway(context.dc->report.cluster(), node); };
+    if (!absl::c_all_of(wanted, is_away)) std::erase_if(wanted, is_away);
+  }
   for (const std::string& node : in_maintenance) {
     if (!wanted.contains(node)) continue;
     return absl::FailedPreconditionError(absl::StrCat("node ", node, " is ",
@@ -116,13 +121,17 @@ StepResult PlanNodes(StepContext* context) {
     context->WakeAt(deadline);
     return StepResult::Waiting("Pacemaker to finish its transition").Until(deadline);
   }
+  return RecordNodePlan(context);
+}
+
+}  // namespace
+
+StepResult RecordNodePlan(StepContext* context) {
   const std::vector<std::string> in_maintenance = NodesInManualMaintenance(*context);
   const absl::StatusOr<std::set<std::string>> targets = ChooseTargetNodes(in_maintenance, *context);
   if (!targets.ok()) return StepResult::Failed(v1::RESULT_CODE_INVALID_NODES, std::string(targets.status().message()));
   return context->RecordPlan(BuildNodePlan(*targets, in_maintenance, *context));
 }
-
-}  // namespace
 
 const OperationStep kPlanNodesStep = {
     .name = "plan nodes",

@@ -8,6 +8,9 @@ namespace jettyfleet {
 
 extern const OperationStep kPlanNodesStep;
 
+// Plans the nodes from the DC's latest report. `context->dc` and `context->resource` must not be null.
+StepResult RecordNodePlan(StepContext* context);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_ROLLING_STEPS_PLAN_NODES_H_

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/node/deadlines.h"
 #include "coordinator/rolling/node/recovery.h"
 #include "coordinator/rolling/node/site_wait.h"
@@ -36,12 +37,22 @@ StepResult TestUnlessSiteHasProblem(const NodeRun& run, const Application& appli
   return StepResult::Watching("the other nodes, to see whether they fail too").Until(compared_at);
 }
 
+// A node that had no instance after its own change could not be tested then. It is tested when it has taken one over.
+StepResult TestSpareNode(const std::string& node, const Application& application, absl::Time since,
+                         StepContext* context) {
+  const NodeRun* const spare = FindBy(context->op.visits, &NodeRun::node, node);
+  if (spare == nullptr || !spare->ended || !IsChanged(context->op, node)) return StepResult::Done();
+  RETURN_UNLESS_DONE(AwaitHealthySite(since, context));
+  return RunSmokeTest(*spare, application, context).WithNode(node);
+}
+
 StepResult TestEachApplication(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(TrackRecovery(run, context));
   StepResult all = StepResult::Done();
   for (const Application& application : ApplicationsOn(context->op, context->view, run)) {
-    const bool stays_on_spare_node = !SeenOf(run, application).instance_went_to.empty();
-    if (!stays_on_spare_node) all.Merge(TestUnlessSiteHasProblem(run, application, context));
+    const std::string& spare = SeenOf(run, application).instance_went_to;
+    all.Merge(spare.empty() ? TestUnlessSiteHasProblem(run, application, context)
+                            : TestSpareNode(spare, application, context->op.Since(run, run.step), context));
     if (all.ends_decision()) break;
   }
   return all;

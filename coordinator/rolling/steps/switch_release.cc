@@ -98,6 +98,10 @@ StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> d
 StepResult ResolveUnansweredSwitch(const NodeRun& run, StepContext* context) {
   const std::string purpose = SwitchPurpose(context->op, run.node);
   const IssuedAction* const last = context->op.LastAttempt(purpose);
+  if (last != nullptr && last->Answered(v1::ActionResult::OUTCOME_FAILED)) {
+    return StepResult::Failed(v1::RESULT_CODE_ACTION_FAILED, absl::StrCat("it is unknown which release node ", run.node,
+                                                                          " has: ", last->result.message()));
+  }
   if (last == nullptr || (last->ended && !last->unanswered)) return StepResult::Done();
   if (std::optional<StepResult> progress = AwaitSwitch(run, context)) return *std::move(progress);
   if (context->resource == nullptr) return StepResult::Waiting("the resource to appear in the description");

@@ -15,8 +15,8 @@ extern const Step kSwitchReleaseStep;
 // is the time until which the instance is certain to stay down; while it is nullopt, nothing is sent.
 StepResult EnsureReleaseSwitched(const NodeRun& run, std::optional<absl::Time> down_until, StepContext* context);
 
-// Asks the node's agent whether a switch that got no answer has put the release in place, and changes nothing on the
-// node. Returns Done when no answer is missing; IsInPlace then has the result.
+// Asks the node's agent whether a switch that got no answer has put the release in place, and begins no other switch.
+// Returns Done when no answer is missing; IsInPlace then has the result. Fails if the agent cannot tell.
 StepResult ResolveUnansweredSwitch(const NodeRun& run, StepContext* context);
 
 }  // namespace jettyfleet

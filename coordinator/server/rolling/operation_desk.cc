@@ -387,6 +387,9 @@ absl::Status OperationDesk::Get(const std::string& cluster, const std::string& o
   const absl::Status searched =
       journal_.ReadBeginnings(report->spec().cluster(), 0, [&](const v1::JournalRecord& newer) {
         if (newer.operation_began().spec().rollout().rolls_back() == report->id()) rollback_id = newer.operation_id();
+        if (newer.operation_began().spec().rollout().continues().id() == report->id()) {
+          report->set_continued_as(newer.operation_id());
+        }
         return rollback_id.empty() && newer.operation_id() != report->id();
       });
   if (!searched.ok() || rollback_id.empty()) return searched;

@@ -348,19 +348,25 @@ absl::Status RolloutDesk::GoOn(const v1::ResumeOperationRequest& request, const 
   return operations_.StartFollowing(*spec, *operation_id);
 }
 
-absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, const std::string& who,
-                                   std::string* operation_id) {
-  Operation rollout;
-  if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
-  if (const absl::Status newest = CheckNewest(rollout, "rollback"); !newest.ok()) return newest;
+absl::StatusOr<std::vector<Operation>> RolloutDesk::EarlierPartsOf(const Operation& rollout) const {
   std::vector<Operation> earlier;
   for (std::string id = rollout.spec.rollout().continues().id(); !id.empty();
        id = earlier.back().spec.rollout().continues().id()) {
     earlier.emplace_back();
     if (const absl::Status found = operations_.Replay("", id, &earlier.back()); !found.ok()) return found;
   }
+  return earlier;
+}
+
+absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, const std::string& who,
+                                   std::string* operation_id) {
+  Operation rollout;
+  if (const absl::Status found = operations_.Replay("", request.operation_id(), &rollout); !found.ok()) return found;
+  if (const absl::Status newest = CheckNewest(rollout, "rollback"); !newest.ok()) return newest;
+  const absl::StatusOr<std::vector<Operation>> earlier = EarlierPartsOf(rollout);
+  if (!earlier.ok()) return earlier.status();
   const auto nothing = [](const std::string& why) { return RefusalError(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK, why); };
-  absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, earlier);
+  absl::StatusOr<v1::DrillSpec> spec = RollbackOf(rollout, *earlier);
   if (!spec.ok()) {
     return rollout.end.has_value() ? nothing(std::string(spec.status().message())) : spec.status();
   }
@@ -376,8 +382,10 @@ absl::Status RolloutDesk::Rollback(const v1::RollbackRolloutRequest& request, co
   }
   if (const ClusterView* const view = registry_.Find(rollout.cluster)) {
     AddCaughtUp(rollout, known, view->deployments, archives_.StoredDigests(), &*spec);
+    LeaveOutNodesThatFailedRollback(rollout, *view, &*spec);
     LowerUnreachableMinServing(*view, &*spec);
   }
+  if (request.skip_smoke_test()) spec->mutable_rollout()->set_smoke_test(v1::SMOKE_TEST_MODE_OFF);
   NameConfigurations(&*spec);
   spec->set_who(who);
   spec->set_why(request.why());
@@ -578,8 +586,20 @@ void RolloutDesk::FollowUp(const Operation& ended) {
     if (!begun.ok()) LogError(absl::StrCat("rollback ", ended.id, " is not retried: ", begun.message()));
     return;
   }
-  if (!WantsRollback(ended)) return;
-  v1::DrillSpec spec = AutomaticRollbackOf(ended);
+  if (ResumesByItself(ended)) {
+    v1::ResumeOperationRequest request;
+    request.set_operation_id(ended.id);
+    request.set_why(absl::StrCat("the site's problem is over: ", ended.end->reason()));
+    std::string id;
+    const absl::Status resumed = GoOn(request, ended.spec.who(), &id);
+    if (!resumed.ok()) LogError(absl::StrCat("rollout ", ended.id, " is not resumed: ", resumed.message()));
+    return;
+  }
+  // If the earlier parts can no longer be read, the nodes of this one are still rolled back.
+  const std::optional<v1::DrillSpec> rollback =
+      AutomaticRollbackOf(ended, EarlierPartsOf(ended).value_or(std::vector<Operation>()));
+  if (!rollback.has_value()) return;
+  v1::DrillSpec spec = *rollback;
   NameConfigurations(&spec);
   spec.set_why(absl::StrCat("rollout ", ended.id, " failed: ", ended.end->reason()));
   const absl::Status begun = operations_.StartFollowing(spec, FollowingRollbackId(ended.id));

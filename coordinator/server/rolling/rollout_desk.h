@@ -94,6 +94,8 @@ class RolloutDesk : public Desk {
   void NameConfigurations(v1::DrillSpec* back) const;
   // FAILED_PRECONDITION: the rollout went on as another, which `command` is to name instead.
   absl::Status CheckNewest(const Operation& rollout, const char* command) const;
+  // Returns the rollouts that `rollout` continues, the newest first.
+  absl::StatusOr<std::vector<Operation>> EarlierPartsOf(const Operation& rollout) const;
   // Where none is named: every node with an instance is to be visited, so the resource that has the most.
   void ChooseForTask(v1::DrillSpec* spec) const;
   // Fills in the folder of each configuration that has no target.

@@ -9,6 +9,7 @@ from follow import Follower, Visitors
 from half_made import YAML
 from harness import check
 from labkit import examples, wars
+from maintenance import installed
 from pacemaker import idle, pcs
 from rollouts import FAILED, PASSED, back_of, push, same_everywhere
 from suite import harm
@@ -16,6 +17,7 @@ from suite import harm
 CHANGED = "/root/changed.yaml"
 PROGRAM = "/etc/jettyfleet/tests.d/checkout"
 FLAG = "/srv/checkout-is-broken"
+NEWER_SCHEMA = "/srv/schema-is-newer"
 ABORTED = "OPERATION_STATE_ABORTED"
 
 
@@ -150,6 +152,44 @@ def test_full_a_release_that_has_failed_with_clients_needs_more_than_a_test(lab)
     check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
 
 
+def _deploy_release_that_depends_on_its_host(lab):
+    _ends(lab, _begin(lab, lambda version: wars.fails_if_exists(version, FLAG, NEWER_SCHEMA), "--bake", "0s"), PASSED)
+
+
+def test_full_a_node_that_a_task_has_made_worse_is_held_until_it_is_repaired(lab):
+    _deploy_release_that_depends_on_its_host(lab)
+    with installed(lab, "breaks", f'#!/bin/sh\n[ "$1" = plan ] || touch {FLAG}\n'):
+        with Follower(lab, "ops-01", "python3", "-c", OTHERS):
+            time.sleep(10)
+            node = _ends(lab, lab.rollout_in_background("--task", "breaks", "--why", "lab test"), FAILED)["keptOut"][0]
+        check(_causes(lab) == {node: "WORSE"} and not _is_in_rotation(lab, node), str(lab.jettyfleet("status")))
+        again = lab.jettyfleet("rollout", "start", "--task", "breaks", "--why", "lab test", timeout=200)
+        changed = [host for host in lab.nodes if lab.run(host, "test", "-e", FLAG).code == 0]
+        check(again.code == 4 and changed == [node], f"the task has run on {changed}: {again}")
+    lab.must(node, "rm", FLAG)
+    _follow_status(lab, f"{node} gets no traffic", f"node back {node}")
+    _is_healthy_on_one_release(lab)
+
+
+def test_full_a_rollback_to_a_release_that_no_longer_starts_stops_at_its_first_node(lab):
+    _deploy_release_that_depends_on_its_host(lab)
+    _ends(lab, _begin(lab, wars.counter, "--bake", "0s"), PASSED)
+    current = same_everywhere(lab)
+    lab.harms(harm.STOP)
+    for host in lab.nodes:
+        lab.must(host, "touch", NEWER_SCHEMA)
+    try:
+        with Visitors(lab) as visitors:
+            rollback = lab.jettyfleet("rollback", "--why", "lab test", timeout=400)
+            check(rollback.code == 1 and list(_causes(lab).values()) == ["FAILED_TEST"], str(rollback))
+            _follow_status(lab, "gets no traffic", "rollout start")
+            check(_is_healthy_on_one_release(lab) == current, "the node did not get the release of its peers")
+            visitors.check_that_nobody_felt_it()
+    finally:
+        for host in lab.nodes:
+            lab.must(host, "rm", NEWER_SCHEMA)
+
+
 def test_full_a_node_that_is_out_by_hand_and_fails_its_test_is_returned(lab):
     node = lab.other_than_dc()
     for host in lab.nodes:
@@ -231,7 +271,7 @@ def test_full_a_canary_that_misses_the_second_attempt_returns_and_is_rolled_back
     version = f"1.{time.time_ns() // 1_000_000}"
     # With one of three nodes off and one out, one is left.
     options = ["--archive", push(lab, wars.counter(version), version), "--min-serving", "1", "--why", "lab test"]
-    first = lab.rollout_in_background(*options, "--canary", node)
+    first = lab.rollout_in_background(*options, "--canary", node, "--on-failure", "rollback", "--gate-deadline", "30s")
     lab.wait_for_step(first, "DONE", node)
     lab.must(node, "pcs", "cluster", "stop", timeout=180)
     try:

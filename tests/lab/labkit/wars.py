@@ -124,6 +124,17 @@ def with_errors(version, one_in=0):
                  "other.jsp": page + other, "block.jsp": page + block, "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
 
 
+def fails_if_exists(version: str, orders_fail: str, start_fails: str) -> bytes:
+    """Returns the counter, which depends on its host. `other.jsp` answers 500 while the file `orders_fail` exists, and
+    the application does not start while `start_fails` does."""
+    page = '<%@ page session="false" contentType="text/plain" %>'
+    other = f'<% if (new java.io.File("{orders_fail}").exists()) response.sendError(500); %>ok'
+    first = f'<%! {{ if (new java.io.File("{start_fails}").exists()) Runtime.getRuntime().halt(1); }} %>'
+    return _war({"index.jsp": _COUNTER_JSP.format(before="", version=version), "health.jsp": _HEALTH_JSP,
+                 "other.jsp": page + other, "first.jsp": first,
+                 "WEB-INF/web.xml": _WEB_XML.format(servlet=_at_start("<jsp-file>/first.jsp</jsp-file>"))})
+
+
 def ends_jetty(version, after_s=0, by_kill=False):
     """The counter, with which the JVM ends `after_s` s after its start: it halts or, as for memory, is killed."""
     end = 'new ProcessBuilder("kill", "-9", "" + ProcessHandle.current().pid()).start()' if by_kill \

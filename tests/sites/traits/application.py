@@ -23,6 +23,12 @@ def new_release_migrates(site: Site) -> None:
     site.application.migration_seconds = 80
 
 
+@trait(one_of="start", only_for=("rollout",))
+def new_release_is_not_ready(site: Site) -> None:
+    """A new release fills a cache for 70 s, and its health page answers 503 meanwhile (spring-boot#22100)."""
+    site.application.not_ready_seconds = 70
+
+
 @trait()
 def warms_up(site: Site) -> None:
     """After a start, the first 150 pages take up to 150 ms longer, as a JVM's do."""

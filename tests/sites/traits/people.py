@@ -27,8 +27,16 @@ def people_who_make_resources(site: Site) -> None:
     )
     site.meanwhile.append(colleague)
     site.may_change.append("try-out")
-    # The manual says that an operation ends when somebody changes the configuration.
+    # The manual says that a drill ends when somebody changes the configuration.
     site.true_causes.append(Cause("try-out|configuration has changed|wrote back an older", asked_to_stop=colleague))
+
+
+@trait(only_for=("restart", "rollout", "patch-night"))
+def people_who_edit_the_cluster(site: Site) -> None:
+    """Somebody sets a harmless property of the cluster meanwhile, which no rollout may hold against its release."""
+    edit = 'n=0; while sleep 8; do n=$((n + 1)); crm_attribute --name pe-warn-series-max --update "500$n"; done'
+    site.meanwhile.append(Meanwhile(site.nodes[0], edit))
+    site.may_change.append("pe-warn-series-max")
 
 
 @trait()

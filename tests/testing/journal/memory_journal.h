@@ -25,6 +25,7 @@ class MemoryJournal final : public Journal {
                               const std::function<bool(const v1::JournalRecord&)>& visit) const override;
   uint64_t LastSequence() const override { return records_.size(); }
 
+  Room room() const { return room_; }
   void set_room(Room room) { room_ = room; }
   // Called before and after a batch becomes durable. `before` may refuse it, as a crash would.
   void set_before_append(std::function<absl::Status()> before) { before_append_ = std::move(before); }

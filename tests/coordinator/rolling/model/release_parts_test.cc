@@ -9,6 +9,7 @@
 #include "common/proto_time.h"
 #include "coordinator/rolling/model/archive_place.h"
 #include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/rollout/kept_out.h"
 #include "coordinator/rolling/rollout/releases.h"
 #include "coordinator/rolling/rollout/rollback.h"
 #include "coordinator/rolling/rollout/rollout.h"
@@ -146,8 +147,8 @@ TEST(ReleasePartsTest, AConfigurationIsTakenBackBesideAnArchiveThatStayed) {
     record.mutable_action_ended()->mutable_result()->mutable_archive()->set_in_place_sha256(kRolledOut);
   }
   const Operation rollout = OperationFrom(records, Noon());
-  EXPECT_TRUE(WantsRollback(rollout));
-  EXPECT_TRUE(MayBeLeftForRollback(rollout, rollout.visits.back())) << "clients are kept away until then";
+  EXPECT_TRUE(AutomaticRollbackOf(rollout).has_value());
+  EXPECT_TRUE(AwaitsRollback(rollout, rollout.visits.back().node)) << "clients are kept away until then";
   const absl::StatusOr<v1::DrillSpec> back = RollbackOf(rollout);
   ASSERT_TRUE(back.ok()) << back.status();
   EXPECT_THAT(back->nodes(), ElementsAre("node-02", "node-01"));

@@ -226,7 +226,7 @@ TEST_P(RollbackOfLess, AsTheCaseSays) {
   EXPECT_THAT(std::string(spec.status().message()), HasSubstr(GetParam().says));
   if (!spec.ok()) {
     EXPECT_EQ(spec.status().code(), absl::StatusCode::kFailedPrecondition);
-    EXPECT_FALSE(WantsRollback(rollout));
+    EXPECT_FALSE(AutomaticRollbackOf(rollout).has_value());
   }
 }
 
@@ -263,7 +263,7 @@ TEST(Rollback, FollowsWhereItIsWantedOnly) {
   const auto wants = [](const std::function<void(Records*)>& bend) {
     Records records = FailedRollout();
     bend(&records);
-    return WantsRollback(OperationFrom(records, Noon()));
+    return AutomaticRollbackOf(OperationFrom(records, Noon())).has_value();
   };
   EXPECT_TRUE(wants([](Records*) {}));
   EXPECT_FALSE(wants([](Records* r) {

@@ -1,0 +1,177 @@
+#include "common/stop_rules.h"
+
+namespace jettyfleet {
+namespace {
+
+constexpr StopRule GateRule(v1::ResultCode code) {
+  return {.code = code, .cause = v1::StopRequested::CAUSE_GATE, .may_follow_from_site_problem = true};
+}
+
+constexpr StopRule kUnknownStopRule = {.code = v1::RESULT_CODE_UNSPECIFIED,
+                                       .cause = v1::StopRequested::CAUSE_UNSPECIFIED};
+
+constexpr StopRule kStopRules[] = {
+    GateRule(v1::RESULT_CODE_GATE_CLOSED),
+    GateRule(v1::RESULT_CODE_CLUSTER_IN_USE),
+    GateRule(v1::RESULT_CODE_QUORUM_AT_RISK),
+    GateRule(v1::RESULT_CODE_AGENT_NOT_REPORTING),
+    GateRule(v1::RESULT_CODE_CLUSTER_NOT_IDLE),
+    GateRule(v1::RESULT_CODE_NODE_UNAVAILABLE),
+    GateRule(v1::RESULT_CODE_INSTANCE_UNHEALTHY),
+    GateRule(v1::RESULT_CODE_TOO_FEW_SERVING),
+    GateRule(v1::RESULT_CODE_FAILED_RESOURCE_ACTION),
+    GateRule(v1::RESULT_CODE_LEFTOVER_LEASE),
+    GateRule(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY),
+    GateRule(v1::RESULT_CODE_NODE_IN_QUARANTINE),
+    GateRule(v1::RESULT_CODE_ALERT_ACTIVE),
+    GateRule(v1::RESULT_CODE_UNSAFE_SETUP),
+    GateRule(v1::RESULT_CODE_HARM_PREDICTED),
+    GateRule(v1::RESULT_CODE_NO_TEST_RESPONSE),
+    GateRule(v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE),
+    GateRule(v1::RESULT_CODE_TASK_CANNOT_RUN),
+    GateRule(v1::RESULT_CODE_INVALID_NODES),
+    GateRule(v1::RESULT_CODE_RELEASE_REPLACED),
+    {.code = v1::RESULT_CODE_ABORTED_BY_OPERATOR,
+     .cause = v1::StopRequested::CAUSE_OPERATOR,
+     .blame = v1::BLAME_OPERATOR,
+     .end = StopRule::End::kAborted,
+     .meaning = "Somebody has aborted the operation, or has restored the cluster or a backup.",
+     .advice = "Roll back, or start the operation again."},
+    {.code = v1::RESULT_CODE_WINDOW_CLOSED,
+     .cause = v1::StopRequested::CAUSE_WINDOW,
+     .blame = v1::BLAME_OPERATOR,
+     .end = StopRule::End::kAborted,
+     .meaning = "The schedule's window has ended.",
+     .advice = "Wait for the next window, or make it longer."},
+    {.code = v1::RESULT_CODE_TOO_MANY_CONNECTIONS,
+     .cause = v1::StopRequested::CAUSE_CONNECTIONS,
+     .blame = v1::BLAME_OPERATOR,
+     .end = StopRule::End::kAborted,
+     .meaning = "Stopping the node would have cut more connections than `--budget-cut-connections` allows.",
+     .advice = "Raise the budget or `--drain-deadline`, and start again."},
+    {.code = v1::RESULT_CODE_SMOKE_TEST_FAILED,
+     .cause = v1::StopRequested::CAUSE_SMOKE_TEST,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailedTest,
+     .may_follow_from_site_problem = true,
+     .meaning = "A node has failed its [smoke test](smoke-tests.md).",
+     .advice = "Read the test's output in the report. Correct the release, the node or the test."},
+    {.code = v1::RESULT_CODE_BUDGET_EXCEEDED,
+     .cause = v1::StopRequested::CAUSE_BUDGET,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailureWithClients,
+     .meaning = "An updated node was [worse than the others](#real-traffic), or [a budget](#budgets) was exceeded. The "
+                "blame is unclear if only a default budget was exceeded, and no node was worse.",
+     .advice =
+         "Correct the release or the node. If the difference is intended, use the option that the message names."},
+    {.code = v1::RESULT_CODE_ALERT_FIRED,
+     .cause = v1::StopRequested::CAUSE_ALERT,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailureWithClients,
+     .meaning = "The query [`alerts.stop_on`](#alerts) has a new result.",
+     .advice = "Find the cause of the alert. If it is unrelated, start again or resume."},
+    {.code = v1::RESULT_CODE_ALERTS_UNKNOWN,
+     .cause = v1::StopRequested::CAUSE_ALERTS_UNKNOWN,
+     .end = StopRule::End::kAborted,
+     .meaning = "Prometheus has not answered for too long.",
+     .advice = "Repair Prometheus, or start again with `--despite-alerts`."},
+    {.code = v1::RESULT_CODE_DEADLINE_MISSED,
+     .cause = v1::StopRequested::CAUSE_DEADLINE,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kNodeSeenFailing,
+     .may_follow_from_site_problem = true,
+     .meaning = "A step has not finished within its [time limit](#time-limits).",
+     .advice = "The message says what was awaited. Repair that, or raise `--step-deadline`."},
+    {.code = v1::RESULT_CODE_WRONG_VERSION,
+     .cause = v1::StopRequested::CAUSE_DEADLINE,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailedTest,
+     .meaning = "`health.version` reports a version that is neither the new nor the previous one. A leading `v` makes "
+                "no difference.",
+     .advice = "Push the archive with the version that it reports, or correct `health.version`."},
+    {.code = v1::RESULT_CODE_STILL_STARTING,
+     .cause = v1::StopRequested::CAUSE_DEADLINE,
+     .blame = v1::BLAME_UNCLEAR,
+     .end = StopRule::End::kNeverRollsBack,
+     .meaning = "The application runs, but had not answered by `--start-deadline`, or only with a 503 of its own. The "
+                "node is back in service when it passes its tests.",
+     .advice = "Wait until `status` shows the node serving, and resume. Roll back if the start hangs for good."},
+    {.code = v1::RESULT_CODE_ACTION_FAILED,
+     .cause = v1::StopRequested::CAUSE_ACTION_FAILED,
+     .may_follow_from_site_problem = true,
+     .meaning = "An agent has refused an action, or has failed to carry it out.",
+     .advice = "Repair what the agent's message names, and resume."},
+    {.code = v1::RESULT_CODE_STAGING_FAILED,
+     .cause = v1::StopRequested::CAUSE_ACTION_FAILED,
+     .may_follow_from_site_problem = true,
+     .meaning = "A node could not fetch, unpack or accept the release.",
+     .advice = "Repair what the message names, and resume or start again."},
+    {.code = v1::RESULT_CODE_TASK_FAILED,
+     .cause = v1::StopRequested::CAUSE_ACTION_FAILED,
+     .blame = v1::BLAME_CHANGE,
+     .may_follow_from_site_problem = true,
+     .meaning = "The maintenance task has failed.",
+     .advice = "See [Tasks](tasks.md#after-a-failure)."},
+    {.code = v1::RESULT_CODE_ROUTING_FAULT,
+     .cause = v1::StopRequested::CAUSE_ACTION_FAILED,
+     .end = StopRule::End::kAbortedOnceChanged,
+     .may_follow_from_site_problem = true,
+     .meaning = "Requests [still reached a drained node](#how-a-drain-is-verified), or none reached one that was back "
+                "in service.",
+     .advice = "Correct the load balancer or its description, and start again."},
+    {.code = v1::RESULT_CODE_COORDINATOR_FAULT,
+     .cause = v1::StopRequested::CAUSE_ACTION_FAILED,
+     .may_follow_from_site_problem = true,
+     .meaning = "The coordinator could not write its journal, or has found an error of its own.",
+     .advice = "Read the coordinator's log, check its disk, and resume."},
+    {.code = v1::RESULT_CODE_CLUSTER_CHANGED,
+     .cause = v1::StopRequested::CAUSE_CLUSTER,
+     .may_follow_from_site_problem = true,
+     .meaning = "The cluster has lost quorum or the lock, the node that was being worked on has left, or [trouble "
+                "elsewhere](#trouble-elsewhere) has lasted. In a drill, any change of another node counts.",
+     .advice = "Repair the cluster, and resume or start again."},
+    {.code = v1::RESULT_CODE_START_FAILED,
+     .cause = v1::StopRequested::CAUSE_CLUSTER,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailedTest,
+     .may_follow_from_site_problem = true,
+     .meaning = "The process exited while it was starting, or Jetty has logged that the application's context failed. "
+                "The blame is unclear if Pacemaker reports a failed start and systemd does not.",
+     .advice = "Read the log lines in the report, and correct the release or the node."},
+    {.code = v1::RESULT_CODE_UNHEALTHY_DURING_BAKE,
+     .cause = v1::StopRequested::CAUSE_CLUSTER,
+     .blame = v1::BLAME_CHANGE,
+     .evidence = StopRule::Evidence::kFailureWithClients,
+     .meaning = "An updated node has failed its health check for 5 s while the other nodes passed theirs, or it has "
+                "crashed or reports another version.",
+     .advice = "Read the log lines in the report, and correct the release or the node."},
+    {.code = v1::RESULT_CODE_NODES_SKIPPED,
+     .cause = v1::StopRequested::CAUSE_CLUSTER,
+     .may_follow_from_site_problem = true,
+     .meaning = "A repair or a rollback had to leave out nodes that it could not reach.",
+     .advice = "Bring their agents back, and start again."},
+    {.code = v1::RESULT_CODE_SITE_PROBLEM,
+     .cause = v1::StopRequested::CAUSE_CLUSTER,
+     .end = StopRule::End::kNeverRollsBack,
+     .may_follow_from_site_problem = true,
+     .meaning = "[Nodes with either release kept failing](#when-the-entire-site-has-a-problem).",
+     .advice = "Repair what the nodes share, such as their database, and resume."},
+    {.code = v1::RESULT_CODE_AUDIT_FAILED,
+     .cause = v1::StopRequested::CAUSE_AUDIT,
+     .may_follow_from_site_problem = true,
+     .meaning = "The cluster is not [as it was before](#audits), or could not be observed.",
+     .advice = "Follow the finding's remedy, and resume or start again."},
+};
+
+}  // namespace
+
+absl::Span<const StopRule> StopRules() { return kStopRules; }
+
+const StopRule& StopRuleOf(v1::ResultCode code) {
+  for (const StopRule& rule : kStopRules) {
+    if (rule.code == code) return rule;
+  }
+  return kUnknownStopRule;
+}
+
+}  // namespace jettyfleet

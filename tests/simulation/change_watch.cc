@@ -1,0 +1,211 @@
+#include "tests/simulation/change_watch.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
+#include "coordinator/readmission/deployments.h"
+#include "coordinator/rolling/procedure/apply.h"
+#include "tests/simulation/sim_world.h"
+
+namespace jettyfleet {
+namespace {
+
+constexpr absl::Duration kLongestWithdrawal = absl::Seconds(10);
+constexpr absl::Duration kWithdrawalPoll = absl::Milliseconds(500);
+// An application answers with errors for a moment after its port has opened.
+constexpr absl::Duration kTimeForFirstSuccess = absl::Seconds(1);
+// The decision for a last resort is made this long at most before the node's first client arrives.
+constexpr absl::Duration kLastResortTakes = absl::Seconds(30);
+
+}  // namespace
+
+void ChangeWatch::Report(const std::string& invariant, const std::string& what) {
+  const absl::Time now = world_->events().WallNow();
+  world_->history().Add(
+      now, HistoryEvent::kViolation,
+      absl::StrCat(invariant, ": ", what, " at ", absl::FormatTime("%H:%M:%E3S", now, absl::UTCTimeZone())));
+}
+
+void ChangeWatch::OnRecord(const v1::JournalRecord& record) {
+  if (record.has_operation_began()) {
+    const v1::DrillSpec& next = record.operation_began().spec();
+    if (next.rollout().is_automatic() && !next.rollout().has_retries() && spec_.rollout().on_failure_is_default()) {
+      CheckEvidence("the release is rolled back");
+    }
+    spec_ = next;
+  }
+  const v1::StopRequested& stop = record.stop_requested();
+  if (stop.code() == v1::RESULT_CODE_ALERT_FIRED) {
+    has_evidence_ |= absl::c_any_of(nodes_, [](const auto& node) { return node.second.is_changed; });
+  }
+  const bool was_watching = !worse_.empty();
+  for (const std::string& node : stop.worse_nodes()) worse_[node] = absl::InfiniteFuture();
+  if (!was_watching && !worse_.empty()) WatchWorseNodes();
+  if (!record.has_operation_ended()) return;
+  CheckRecordOfDeployment(record.operation_id());
+  // Afterwards the owner of held nodes takes over, which only some worlds have.
+  if (!world_->setup().has_readmission) worse_.clear();
+}
+
+void ChangeWatch::CheckRecordOfDeployment(const std::string& operation_id) {
+  Operation operation;
+  for (const v1::JournalRecord& record : world_->journal().RecordsOf(operation_id)) {
+    if (!Apply(record, &operation).ok()) return;
+  }
+  v1::ClusterHolds holds;
+  RecordDeployment(operation, &holds);
+  if (!holds.deployments().empty() && holds.deployments(0).has_failed())
+    CheckEvidence("the release is recorded as failed");
+}
+
+void ChangeWatch::CheckEvidence(const std::string& what) {
+  OnSiteChanged();
+  if (!has_evidence_) Report("no-evidence", absl::StrCat(what, ", although no changed node has failed"));
+}
+
+void ChangeWatch::OnUnitChanged(const std::string& name) {
+  SimCluster::Node& node = world_->cluster().node(name);
+  NodeState& state = nodes_[name];
+  if (node.unit == SimCluster::Unit::kStopping && spec_.rollout().restart_only()) {
+    state.is_restarting |= world_->cluster().Held().contains(name);
+  }
+  if (node.unit != SimCluster::Unit::kStarting) return;
+  const bool was_switched = node.archive != node.serves && node.archive != kSimSitesOwn && node.archive != kSimSick;
+  const bool is_changed = was_switched || state.is_restarting || node.has_run_task;
+  state.is_restarting = node.has_run_task = false;
+  if (is_changed) OnChange(name);
+  if (std::exchange(state.is_spare, false)) state.needs_health = state.needs_smoke_test = false;
+}
+
+void ChangeWatch::OnChange(const std::string& name) {
+  const SimSetup& setup = world_->setup();
+  NodeState& state = nodes_[name];
+  const bool has_test = setup.smoke_test_takes > absl::ZeroDuration() || state.has_passed_trial;
+  state.is_changed = state.needs_health = true;
+  state.needs_smoke_test = has_test && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
+  state.is_last_resort = false;
+  worse_.erase(name);
+
+  // The rollback of a deployment cures the harm that the deployment has done.
+  SimCluster::Node& node = world_->cluster().node(name);
+  const bool is_harmed = setup.change_harm != SimSetup::Harm::kNone &&
+                         (setup.rollout != SimSetup::Rollout::kForward || node.archive == kSimNew);
+  const absl::Time now = world_->events().WallNow();
+  node.fails_smoke_test = is_harmed && setup.change_harm == SimSetup::Harm::kFailsSmokeTest;
+  node.fails_orders_from =
+      is_harmed && setup.change_harm == SimSetup::Harm::kFailsOrders ? now + setup.harm_after : absl::InfiniteFuture();
+  if (is_harmed) world_->history().Add(now, HistoryEvent::kHarmed).host = name;
+}
+
+void ChangeWatch::OnSmokeTestPassed(const std::string& node, bool is_trial) {
+  NodeState& state = nodes_[node];
+  state.has_passed_trial |= is_trial;
+  state.needs_smoke_test = false;
+  worse_.erase(node);
+}
+
+void ChangeWatch::NoteForced(const std::string& node) {
+  nodes_[node].needs_smoke_test = false;
+  worse_.erase(node);
+}
+
+// The time that a load balancer needs to notice a closed check port is the site's choice, and does not count.
+bool ChangeWatch::HasClients(const std::string& node) const {
+  return world_->cluster().Listens(node) &&
+         absl::c_any_of(world_->balancers().BackendsOf(), [&node](const SimBackend* backend) {
+           return backend->IsReady(node) && backend->InRotation(node) && !backend->HasLeaseExpired(node);
+         });
+}
+
+int ChangeWatch::CountOthersServing(const std::string& node) const {
+  return absl::c_count_if(world_->cluster().nodes(), [&](const auto& entry) {
+    const std::string& peer = entry.first;
+    return peer != node && !worse_.contains(peer) && world_->cluster().Succeeds(peer) &&
+           world_->balancers().IsReady(peer) && world_->balancers().InRotationEverywhere(peer);
+  });
+}
+
+bool ChangeWatch::IsFailing(const std::string& name) {
+  const SimCluster& cluster = world_->cluster();
+  const SimCluster::Node& node = cluster.nodes().at(name);
+  const absl::Time now = world_->events().WallNow();
+  absl::Time& since = nodes_[name].unhealthy_since;
+  const bool has_been_unhealthy = now - since > kTimeForFirstSuccess;
+  const bool is_unhealthy =
+      cluster.Listens(name) && !node.is_migrating && (!cluster.Succeeds(name) || node.health_check_times_out);
+  since = is_unhealthy ? std::min(since, now) : absl::InfiniteFuture();
+  const bool fails_with_clients =
+      now >= node.fails_orders_from || (world_->setup().clients.release_lacks_pages && node.serves == kSimNew);
+  return has_been_unhealthy || node.killed || node.fails_smoke_test || cluster.faulty_archives.contains(node.serves) ||
+         fails_with_clients;
+}
+
+void ChangeWatch::NoteSpareNodes() {
+  const SimCluster& cluster = world_->cluster();
+  if (cluster.clone_max() >= std::ssize(cluster.nodes())) return;
+  const auto has_instance = [](const auto& entry) { return entry.second.unit != SimCluster::Unit::kInactive; };
+  const bool are_all_placed = absl::c_count_if(cluster.nodes(), has_instance) >= cluster.clone_max();
+  const std::set<std::string> held = cluster.Held();
+  for (const auto& [name, node] : cluster.nodes()) {
+    if (node.unit != SimCluster::Unit::kInactive) continue;
+    bool& is_spare = nodes_[name].is_spare;
+    is_spare = !held.contains(name) && (is_spare || (are_all_placed && node.member));
+  }
+}
+
+void ChangeWatch::OnSiteChanged() {
+  NoteSpareNodes();
+  const absl::Time now = world_->events().WallNow();
+  for (auto& [name, state] : nodes_) {
+    if (!state.is_changed) continue;
+    has_evidence_ |= IsFailing(name);
+    state.needs_health &= !world_->cluster().Serves(name);
+    if (!state.needs_health && !state.needs_smoke_test) continue;
+    const bool is_alone = CountOthersServing(name) == 0;
+    if (is_alone || was_alone_at_[name] == absl::InfiniteFuture())
+      was_alone_at_[name] = is_alone ? absl::InfiniteFuture() : now;
+    const bool had_clients = std::exchange(state.had_clients, HasClients(name));
+    if (!state.had_clients || had_clients) continue;
+    state.is_last_resort |= now - was_alone_at_[name] < kLastResortTakes;
+    if (!state.is_last_resort) Report("untested", absl::StrCat(name, " gets clients after its change"));
+  }
+}
+
+// A time limit does not run while the coordinator, an agent or an answer is away (safety rule 17).
+bool ChangeWatch::IsWithdrawalPossible(const std::string& node) const {
+  constexpr absl::Duration kAnswerMayTake = absl::Seconds(20);
+  const bool is_connected =
+      absl::c_all_of(world_->agents(), [](const auto& agent) { return agent.second->connected(); });
+  if (world_->coordinator().dead() || !is_connected || world_->journal().room() != MemoryJournal::Room::kPlenty)
+    return false;
+  const Trouble& trouble = world_->setup().trouble;
+  const std::vector<HistoryEvent>& events = world_->history().events();
+  for (auto event = events.rbegin(); event != events.rend() && world_->events().WallNow() - event->at < kAnswerMayTake;
+       ++event) {
+    const v1::SetLbServer& change = event->action.set_lb_server();
+    if (event->kind == HistoryEvent::kSent && change.server() == node &&
+        change.state() == v1::LbServerFact::ADMIN_STATE_MAINT &&
+        (trouble.message_lost + trouble.message_late + trouble.act_hangs + trouble.act_fails) > 0) {
+      return false;
+    }
+  }
+  return true;
+}
+
+void ChangeWatch::WatchWorseNodes() {
+  const absl::Time now = world_->events().WallNow();
+  for (auto& [node, since] : worse_) {
+    const bool is_due =
+        HasClients(node) && CountOthersServing(node) >= world_->setup().min_serving && IsWithdrawalPossible(node);
+    since = is_due ? std::min(since, now) : absl::InfiniteFuture();
+    if (now - since <= kLongestWithdrawal) continue;
+    Report("worse", absl::StrCat(node, " still has clients"));
+    return worse_.clear();
+  }
+  if (!worse_.empty()) world_->events().After(kWithdrawalPoll, [this] { WatchWorseNodes(); });
+}
+
+}  // namespace jettyfleet
