@@ -103,6 +103,7 @@ void HealthObserver::Publish(Health* health, v1::HttpFact fact, bool even_if_sam
                     health->fact.status() == fact.status() && health->fact.error() == fact.error() &&
                     health->fact.body_matches() == fact.body_matches() && health->fact.version() == fact.version() &&
                     health->fact.address() == fact.address() && health->fact.tls() == fact.tls() &&
+                    health->fact.is_servers_error_page() == fact.is_servers_error_page() &&
                     health->fact.certificate_ends_at().seconds() == fact.certificate_ends_at().seconds();
   health->fact = fact;
   if (same && !even_if_same) return;

@@ -10,6 +10,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "agent/observe/error_page.h"
 #include "agent/observe/http_exchange.h"
 
 namespace jettyfleet {
@@ -47,6 +48,7 @@ v1::HttpFact HealthFrom(const HttpResponse& response, const ProbeRequest& reques
   if (pattern != nullptr) fact.set_body_matches(matches ? v1::ANSWER_YES : v1::ANSWER_NO);
   fact.set_healthy(expected && matches ? v1::ANSWER_YES : v1::ANSWER_NO);
   fact.set_version(FindVersion(response.body, request.version_pattern));
+  fact.set_is_servers_error_page(!expected && IsServersErrorPage(fact.status(), response.body));
   // Jetty says so where the request's name is none of its certificate's.
   const bool is_nameless = fact.tls() && fact.status() == 400 && request.host.empty();
   if (!expected) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -17,6 +18,7 @@ namespace {
 constexpr std::size_t kMostLogLines = 10;
 constexpr std::size_t kMostLogLineBytes = 400;
 constexpr char kCausedBy[] = "Caused by:";
+constexpr int kMaxFailedContexts = 16;
 
 struct LogLine {
   std::string text;
@@ -84,6 +86,34 @@ std::set<std::size_t> HeadsOfLastTrace(const std::vector<LogLine>& lines) {
   return heads;
 }
 
+struct ContextEvent {
+  bool has_failed = false;
+  std::string path;
+};
+
+// Jetty prints a context as "CLASS@HASH{NAME,PATH,BASE,...}". The name is optional, and may hold any character.
+std::optional<ContextEvent> ParseContextEvent(const std::string& line) {
+  static const RE2& pattern =
+      *new RE2(R"((?:(Failed) startup of context [\w.$]+|Started [\w.$]*WebAppContext)@[0-9a-f]+)"
+               R"(\{(?:.*?,)??(/[^,{}\s]{0,200}),(?:b=|null,|[a-z]+:|\[))",
+               RE2::Latin1);
+  std::string failed;
+  std::string path;
+  if (!RE2::PartialMatch(line, pattern, &failed, &path)) return std::nullopt;
+  return ContextEvent{.has_failed = !failed.empty(), .path = path};
+}
+
+// Describes the stack trace that begins at line `first` by its exception and its last cause.
+std::string DescribeTrace(const std::vector<LogLine>& lines, std::size_t first) {
+  if (first == lines.size() || !(lines[first].precedes_frame || NamesException(lines[first].text))) {
+    return "the log does not name the cause";
+  }
+  std::size_t last = first;
+  while (last + 1 < lines.size() && absl::StartsWith(lines[last + 1].text, kCausedBy)) ++last;
+  const auto shown = [&lines](std::size_t i) { return MaskValue(lines[i].text).substr(0, kMostLogLineBytes / 2); };
+  return last == first ? shown(first) : absl::StrCat(shown(first), "; ", shown(last));
+}
+
 }  // namespace
 
 std::vector<std::string> ExplainingLogLines(absl::string_view log, const std::string& unit) {
@@ -98,6 +128,22 @@ std::vector<std::string> ExplainingLogLines(absl::string_view log, const std::st
     result.push_back(masked.substr(0, kMostLogLineBytes));
   }
   return result;
+}
+
+void UpdateFailedContexts(absl::string_view log, v1::UnitFact* unit) {
+  auto& contexts = *unit->mutable_failed_contexts();
+  const std::vector<LogLine> lines = LinesWithoutFrames(log, unit->unit());
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    const std::optional<ContextEvent> event = ParseContextEvent(lines[i].text);
+    if (!event.has_value()) continue;
+    const auto known =
+        absl::c_find_if(contexts, [&event](const v1::FailedContext& context) { return context.path() == event->path; });
+    if (known != contexts.end()) contexts.erase(known);
+    if (!event->has_failed || contexts.size() == kMaxFailedContexts) continue;
+    v1::FailedContext* const context = contexts.Add();
+    context->set_path(event->path);
+    context->set_message(DescribeTrace(lines, i + 1));
+  }
 }
 
 }  // namespace jettyfleet

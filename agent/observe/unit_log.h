@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/strings/string_view.h"
+#include "proto/observation.pb.h"
 
 namespace jettyfleet {
 
@@ -13,6 +14,11 @@ namespace jettyfleet {
 // stack trace, the last one's exception and its last "Caused by" are among them, however much follows. systemd's own
 // remarks about `unit` are left out, unless there is nothing else.
 std::vector<std::string> ExplainingLogLines(absl::string_view log, const std::string& unit);
+
+// Adds the contexts whose start has failed according to `log` to `unit`, and removes those that Jetty has deployed
+// successfully since. `log` is the end of the log of the unit's current run, and may repeat lines of an earlier call.
+// The number of contexts and their texts are bounded, and secrets are masked.
+void UpdateFailedContexts(absl::string_view log, v1::UnitFact* unit);
 
 }  // namespace jettyfleet
 

@@ -3,7 +3,6 @@
 #include <csignal>
 #include <utility>
 
-#include "absl/algorithm/container.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
@@ -28,11 +27,13 @@ constexpr absl::Duration kJournalDelay = absl::Milliseconds(250);
 // The trace of a StackOverflowError alone has 1,024 lines.
 constexpr int kJournalLinesRead = 2000;
 constexpr absl::Duration kHealthLogInterval = absl::Seconds(5);
+// The line about a failed context may still be on its way to the journal when the first reading is made.
+constexpr absl::Duration kEarlyHealthLogInterval = absl::Seconds(1);
+constexpr int kEarlyHealthLogReadings = 3;
 // Most applications have started by then, and reading the journal would only slow them down.
 constexpr absl::Duration kLongStart = absl::Seconds(10);
 // No rollout waits longer for a start.
 constexpr absl::Duration kLongestStart = absl::Hours(4);
-constexpr int kStartingLinesRead = 50;
 constexpr std::size_t kMostUnits = 64;
 
 // A unit with Restart= may never be seen in the state "failed".
@@ -59,13 +60,13 @@ v1::UnitFailure DeathOf(const v1::UnitFact& fact) {
 }
 
 // Selects the run by its id, because the unit may have been started again by now.
-std::vector<std::string> JournalCommand(const v1::UnitFailure& failure, int lines = kJournalLinesRead) {
+std::vector<std::string> JournalCommand(const v1::UnitFailure& failure) {
   std::vector<std::string> argv = {"journalctl", "-u", failure.unit()};
   if (const std::string& id = failure.invocation_id(); !id.empty()) {
     // The first field marks what the unit printed, and the second what systemd said about it.
     argv = {"journalctl", absl::StrCat("_SYSTEMD_INVOCATION_ID=", id), "+", absl::StrCat("INVOCATION_ID=", id)};
   }
-  argv.insert(argv.end(), {"-n", absl::StrCat(lines), "-o", "cat", "--no-pager"});
+  argv.insert(argv.end(), {"-n", absl::StrCat(kJournalLinesRead), "-o", "cat", "--no-pager"});
   return argv;
 }
 
@@ -76,8 +77,17 @@ bool SameFact(v1::UnitFact a, v1::UnitFact b) {
     fact->clear_journal_tail();
     fact->clear_last_failure();
     fact->clear_starting_log();
+    fact->clear_failed_contexts();
   }
   return a.SerializeAsString() == b.SerializeAsString();
+}
+
+// Stores what the log of the unit's current run says about its start.
+void SetStartFacts(const std::string& log, v1::UnitFact* fact) {
+  const std::vector<std::string> lines = ExplainingLogLines(log, fact->unit());
+  fact->mutable_starting_log()->Assign(lines.begin(), lines.end());
+  // Without an id, the log also has the lines of earlier runs.
+  if (!fact->invocation_id().empty()) UpdateFailedContexts(log, fact);
 }
 
 }  // namespace
@@ -262,8 +272,10 @@ void UnitObserver::Publish(v1::UnitFact fact, bool even_if_same) {
     *fact.mutable_last_failure() = known->second.last_failure();
   }
   fact.clear_starting_log();
+  fact.clear_failed_contexts();
   if (known != units_.end() && known->second.invocation_id() == fact.invocation_id()) {
     *fact.mutable_starting_log() = known->second.starting_log();
+    *fact.mutable_failed_contexts() = known->second.failed_contexts();
   }
   // A failed unit that is started again can have its new id and result before it leaves the state "failed".
   const bool is_same_death = known != units_.end() && HasDied(known->second) &&
@@ -283,10 +295,17 @@ void UnitObserver::Publish(v1::UnitFact fact, bool even_if_same) {
 
 void UnitObserver::NoteFailingHealthCheck(const std::string& unit, uint32_t status) {
   const v1::UnitFact* const fact = Find(unit);
+  // A unit that reports its readiness to systemd has not failed while it is activating, whatever it answers.
+  if (fact != nullptr && fact->active_state() == "activating") return NoteMissingAnswer(unit);
   if (fact == nullptr || fact->active_state() != "active" || fact->last_failure().log_pending()) return;
-  absl::Time& read_at = health_log_read_at_[unit];
-  if (absl::AbsDuration(absl::Now() - read_at) < kHealthLogInterval) return;
-  read_at = absl::Now();
+  HealthLogReadings& readings = health_log_readings_[unit];
+  if (readings.invocation_id != fact->invocation_id()) readings = {.invocation_id = fact->invocation_id()};
+  if (std::exchange(readings.status, status) != status) readings.count = 0;
+  const bool is_early = readings.count < kEarlyHealthLogReadings;
+  const absl::Duration interval = is_early ? kEarlyHealthLogInterval : kHealthLogInterval;
+  if (absl::AbsDuration(absl::Now() - readings.last_at) < interval) return;
+  readings.last_at = absl::Now();
+  if (is_early) ++readings.count;
   v1::UnitFailure failure = FailureOfRun(*fact);
   failure.set_health_status(status);
   ReadJournalSoon(failure);
@@ -300,17 +319,16 @@ void UnitObserver::NoteMissingAnswer(const std::string& unit) {
   if (age < kLongStart || age > kLongestStart || absl::AbsDuration(absl::Now() - read_at) < kHealthLogInterval) return;
   read_at = absl::Now();
   const v1::UnitFailure run = FailureOfRun(*fact);
-  processes_.Run(
-      {.argv = JournalCommand(run, kStartingLinesRead), .timeout = absl::Seconds(5), .output_limit_bytes = 4 << 20},
-      [this, run](const CommandResult& result) { TakeStartingLog(run, result); });
+  processes_.Run({.argv = JournalCommand(run), .timeout = absl::Seconds(5), .output_limit_bytes = 4 << 20},
+                 [this, run](const CommandResult& result) { TakeStartingLog(run, result); });
 }
 
 void UnitObserver::TakeStartingLog(const v1::UnitFailure& run, const CommandResult& result) {
   const auto known = units_.find(run.unit());
   if (known == units_.end() || known->second.invocation_id() != run.invocation_id() || !result.Worked()) return;
-  const std::vector<std::string> lines = ExplainingLogLines(result.out, run.unit());
-  if (absl::c_equal(lines, known->second.starting_log())) return;
-  known->second.mutable_starting_log()->Assign(lines.begin(), lines.end());
+  const std::string before = known->second.SerializeAsString();
+  SetStartFacts(result.out, &known->second);
+  if (known->second.SerializeAsString() == before) return;
   v1::HostChange change;
   *change.add_units() = known->second;
   on_change_(std::move(change));
@@ -336,6 +354,8 @@ void UnitObserver::TakeJournal(v1::UnitFailure failure, const CommandResult& res
   if (!result.Worked()) failure.add_log("(its journal could not be read)");
   for (std::string& line : ExplainingLogLines(result.out, failure.unit())) failure.add_log(std::move(line));
   if (known->second.active_state() == "failed") *known->second.mutable_journal_tail() = failure.log();
+  const bool is_running = failure.health_status() != 0 && failure.invocation_id() == known->second.invocation_id();
+  if (is_running && result.Worked()) SetStartFacts(result.out, &known->second);
   *known->second.mutable_last_failure() = std::move(failure);
   v1::HostChange change;
   *change.add_units() = known->second;

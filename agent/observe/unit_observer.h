@@ -43,10 +43,11 @@ class UnitObserver {
   void ReportApplications(const JavaListeners& listeners, std::function<void()> done);
 
   // Reports that the running `unit` fails its health check with this HTTP status. Its log is then read, at most every
-  // few seconds, and passed on as its `last_failure`.
+  // few seconds, and passed on as its `last_failure`, `starting_log` and `failed_contexts`. The first readings for a
+  // new run or a new status follow each other more closely.
   void NoteFailingHealthCheck(const std::string& unit, uint32_t status);
   // Reports that the health check of `unit` got no response. If the unit has been starting for a while, its latest log
-  // lines are then read, at most every few seconds, and passed on as its `starting_log`.
+  // lines are then read, at most every few seconds, and passed on as its `starting_log` and `failed_contexts`.
   void NoteMissingAnswer(const std::string& unit);
 
   const std::map<std::string, v1::UnitFact>& units() const { return units_; }
@@ -65,6 +66,14 @@ class UnitObserver {
     v1::HostChange change;
     std::size_t unread = 0;
     std::function<void()> done;
+  };
+
+  // Counts how often the log was read while one run has answered its health check with one status.
+  struct HealthLogReadings {
+    std::string invocation_id;
+    uint32_t status = 0;
+    int count = 0;
+    absl::Time last_at;
   };
 
   void EndReport(std::list<ApplicationReport>::iterator report);
@@ -100,7 +109,7 @@ class UnitObserver {
   std::map<std::string, bool> refreshing_;  // true: once more afterwards
   std::map<std::string, std::unique_ptr<Timer>> refresh_waits_;
   std::map<std::string, std::unique_ptr<Timer>> journal_waits_;
-  std::map<std::string, absl::Time> health_log_read_at_;
+  std::map<std::string, HealthLogReadings> health_log_readings_;
   std::map<std::string, absl::Time> starting_log_read_at_;
   std::unique_ptr<Timer> reconcile_;
   std::unique_ptr<Timer> relist_;
