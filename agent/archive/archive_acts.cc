@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <iterator>
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -129,19 +130,14 @@ absl::Status RemoveMade(const std::string& unit_name, const std::vector<Change>&
   return archives.empty() ? absl::OkStatus() : RemoveMadeFiles(places.read_unit(unit_name), archives);
 }
 
-}  // namespace
-
-void AddRemarks(const std::vector<std::string>& lines, v1::ActionResult* result) {
-  for (const std::string& line : lines) {
-    const std::string remark = ShownName(line.substr(0, kMaxRemarkBytes));
-    const auto& remarks = result->archive().remarks();
-    if (remarks.size() == kMaxRemarks || absl::c_linear_search(remarks, remark)) continue;
-    result->mutable_archive()->add_remarks(remark);
-  }
+std::set<std::string> TargetsOf(const v1::SwitchArchive& act) {
+  std::set<std::string> targets;
+  for (const PartRequest& part : PartsOfSwitch(act)) targets.insert(part.target);
+  return targets;
 }
 
-v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
-                               const WriteCall& write, const StagerPlaces& places, absl::Status (*reload)()) {
+v1::ActionResult SwitchParts(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
+                             const WriteCall& write, const StagerPlaces& places, absl::Status (*reload)()) {
   const absl::Time removal_deadline = absl::Now() + kRemovalsEndAfter;
   std::vector<Change> changes;
   for (PartRequest& request : PartsOfSwitch(act)) {
@@ -149,9 +145,15 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
     if (absl::Status opened = Open(places, write, &changes.back()); !opened.ok()) return Refused(opened);
   }
   const auto due = std::count_if(changes.begin(), changes.end(), [](const Change& change) { return change.is_due(); });
+  const PendingSwitch pending(places, act.unit(), reload);
+  // The files may be a mixture then, so the unit has to stay unable to start until this switch is done.
+  const bool replaces_interrupted = pending.IsArmed();
   // The answer to one that was done and not heard.
-  if (due == 0) return With(Done(), changes, Before(changes));
-  // A request that is late from the start prepares nothing, and leaves an interrupted switch to be completed.
+  if (due == 0) {
+    const absl::Status disarmed = replaces_interrupted ? pending.Disarm() : absl::OkStatus();
+    return disarmed.ok() ? With(Done(), changes, Before(changes)) : Failed(disarmed);
+  }
+  // A request that is late from the start prepares nothing.
   if (const absl::Status in_time = CheckDeadline(act, clock); !in_time.ok()) {
     return With(Refused(in_time), changes, Before(changes));
   }
@@ -164,10 +166,9 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
     return refused;
   };
   if (absl::Status ready = PrepareAll(changes); !ready.ok()) return refuse(ready);
-  const bool at_once = due == 1 && std::all_of(changes.begin(), changes.end(), [](const Change& change) {
+  const bool at_once = due == 1 && !replaces_interrupted && absl::c_all_of(changes, [](const Change& change) {
                          return !change.is_due() || change.part->IsAtomic();
                        });
-  const PendingSwitch pending(places, act.unit(), reload);
   if (!at_once) {
     if (absl::Status armed = pending.Arm(act); !armed.ok()) return refuse(armed);
   }
@@ -176,7 +177,7 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
   if (moment.ok()) moment = RemoveMade(act.unit(), changes, places);
   if (moment.ok()) moment = CheckMoment(act, unit_state, clock);
   if (!moment.ok()) {
-    const absl::Status disarmed = at_once ? absl::OkStatus() : pending.Disarm();
+    const absl::Status disarmed = at_once || replaces_interrupted ? absl::OkStatus() : pending.Disarm();
     return refuse(disarmed.ok() ? moment : disarmed);
   }
   for (const Change& change : changes) {
@@ -199,6 +200,41 @@ v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateRead
   v1::ActionResult result = ReadBack(places, changes);
   AddRemarks(remarks, &result);
   return result;
+}
+
+}  // namespace
+
+void AddRemarks(const std::vector<std::string>& lines, v1::ActionResult* result) {
+  for (const std::string& line : lines) {
+    const std::string remark = ShownName(line.substr(0, kMaxRemarkBytes));
+    const auto& remarks = result->archive().remarks();
+    if (remarks.size() == kMaxRemarks || absl::c_linear_search(remarks, remark)) continue;
+    result->mutable_archive()->add_remarks(remark);
+  }
+}
+
+v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
+                               const WriteCall& write, const StagerPlaces& places, absl::Status (*reload)()) {
+  const absl::StatusOr<std::vector<v1::SwitchArchive>> pending = PendingSwitches(places);
+  if (!pending.ok()) return Failed(pending.status());
+  const std::set<std::string> targets = TargetsOf(act);
+  std::string problem;
+  for (const v1::SwitchArchive& interrupted : *pending) {
+    const std::set<std::string> its_targets = TargetsOf(interrupted);
+    const bool is_same_unit = interrupted.unit() == act.unit();
+    if (!is_same_unit && absl::c_find_first_of(targets, its_targets) == targets.end()) continue;
+    const absl::Status ended = EndInterruptedSwitch(interrupted, unit_state, places, reload);
+    if (ended.ok()) continue;
+    problem = absl::StrCat("an interrupted switch of ", interrupted.target(), " cannot be completed: ", ended.message(),
+                           "; ", interrupted.unit(), " will not start until that is repaired or rolled back");
+    if (!is_same_unit || !absl::c_includes(targets, its_targets) || !CheckDeadline(act, clock).ok()) {
+      return Failed(problem);
+    }
+  }
+  const v1::ActionResult result = SwitchParts(act, unit_state, clock, write, places, reload);
+  // A refusal would tell the coordinator that the node keeps the release that it had.
+  const bool is_unresolved = !problem.empty() && result.outcome() == v1::ActionResult::OUTCOME_REFUSED;
+  return is_unresolved ? Failed(absl::StrCat(result.message(), "; ", problem)) : result;
 }
 
 }  // namespace jettyfleet

@@ -20,11 +20,9 @@
 
 namespace jettyfleet {
 
-// ReadUnitState, or what a test puts in its place.
-using UnitStateReader = std::function<absl::StatusOr<std::string>(const std::string& unit)>;
-
 // All of them block, check their fields, and may be repeated. REFUSED: nothing was changed, save that damaged or
-// old releases were removed. What they answer about digests was read back from the disk.
+// old releases were removed. What they answer about digests was read back from the disk. Only if a switch of the
+// target was interrupted does staging answer with that switch's digest, because the unit will start with it.
 
 // For whom an archive is staged. An older agent says neither.
 struct StagedFor {
@@ -37,7 +35,9 @@ v1::ActionResult StageArchive(const v1::StageArchive& act, Fetcher& fetcher, Wri
                               const StagedFor& staged_for, const StagerPlaces& places);
 v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& places);
 // Looks at the unit and at `clock` right before the first rename. Where there are several, what a power cut leaves of
-// them is done before the unit starts (pending_switch.h).
+// them is done before the unit starts (pending_switch.h). An interrupted switch of the unit or of a target is ended
+// first, also by a request that is late. If that fails, only a request for all its targets can replace it, and any
+// other fails without saying what is in place.
 v1::ActionResult SwitchArchive(const v1::SwitchArchive& act, const UnitStateReader& unit_state, const Clock& clock,
                                const WriteCall& write, const StagerPlaces& places = {},
                                absl::Status (*reload)() = ReloadUnits);

@@ -218,7 +218,14 @@ v1::ActionResult StageArchive(const v1::StageArchive& act, Fetcher& fetcher, Wri
   if (!part.ok()) return Refused(part.status());
   const absl::Status content = IsForKeptRelease(act) ? absl::OkStatus() : CheckArchiveContent(act.sha256(), act.size());
   if (!content.ok()) return Refused(content);
-  return Staging(act, **part, fetcher, std::move(write), staged_for, places).Run();
+  // This is read first, because a start of the unit may complete the switch after the disk was read.
+  const absl::StatusOr<std::string> pending = PendingDigest(places, act.target());
+  if (!pending.ok()) return Failed(pending.status());
+  v1::ActionResult result = Staging(act, **part, fetcher, std::move(write), staged_for, places).Run();
+  const bool names_release =
+      result.outcome() == v1::ActionResult::OUTCOME_DONE || !result.archive().in_place_sha256().empty();
+  if (names_release && !pending->empty()) result.mutable_archive()->set_in_place_sha256(*pending);
+  return result;
 }
 
 v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& places) {
@@ -233,6 +240,9 @@ v1::ActionResult DropStaged(const v1::DropStaged& act, const StagerPlaces& place
   const absl::StatusOr<std::string> in_place = part.HashInPlace();
   if (!in_place.ok()) return Failed(in_place.status());
   if (*in_place == act.sha256()) return Refused(absl::StrCat(act.sha256(), " is the deployed archive"));
+  const absl::StatusOr<std::string> pending = PendingDigest(places, act.target());
+  if (!pending.ok()) return Failed(pending.status());
+  if (*pending == act.sha256()) return Refused(absl::StrCat(act.sha256(), " is needed by an interrupted switch"));
   if (absl::Status removed = part.Remove(act.sha256()); !removed.ok()) return Failed(removed);
   part.kept()->ClearOnlyStaged(act.sha256());
   part.kept()->RemoveAbandonedParts(/*except=*/"");

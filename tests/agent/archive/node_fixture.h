@@ -203,6 +203,13 @@ class TestNode {
     return switched.archive().previous_sha256();
   }
 
+  void SetJettyBase(const std::string& path) {
+    static std::string base;
+    base = path;
+    places_.read_unit = [](const std::string&) -> decltype(places_.read_unit("")) {
+      return UnitState{.environment = {{"JETTY_BASE", base}}};
+    };
+  }
   void Relink(const std::string& text) const {
     std::filesystem::remove(target_);
     std::filesystem::create_symlink(text, target_);

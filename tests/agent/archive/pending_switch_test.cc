@@ -76,7 +76,7 @@ TEST_F(PendingSwitchTest, WhatWasInterruptedIsCompletedBeforeTheUnitStarts) {
   EXPECT_THAT(*PendingSwitches(places_), IsEmpty());
 }
 
-TEST_F(PendingSwitchTest, ALateRequestLeavesAnInterruptedSwitchToBeCompleted) {
+TEST_F(PendingSwitchTest, ALateRequestCompletesAnInterruptedSwitch) {
   v1::SwitchArchive act = To(Kept("new"));
   std::ofstream(base_ + "/a") << "new";
   std::ofstream(base_ + "/b") << "old";
@@ -85,10 +85,9 @@ TEST_F(PendingSwitchTest, ALateRequestLeavesAnInterruptedSwitchToBeCompleted) {
   const auto is_stopped = [](const std::string&) { return absl::StatusOr<std::string>("inactive"); };
 
   const v1::ActionResult late = SwitchArchive(act, is_stopped, SystemClock(), SystemWrite(), places_, NoReload);
-  EXPECT_THAT(late.message(), testing::HasSubstr("too late"));
-  EXPECT_TRUE(late.has_archive());
-  EXPECT_TRUE(HasDropIn());
-  EXPECT_TRUE(Settle(places_, NoReload).ok());
+  EXPECT_EQ(late.outcome(), v1::ActionResult::OUTCOME_DONE) << late.message();
+  EXPECT_EQ(late.archive().in_place_sha256(), act.sha256());
+  EXPECT_FALSE(HasDropIn());
   EXPECT_EQ(Read("a") + Read("b"), "newnew");
 }
 
