@@ -26,6 +26,7 @@
 #include "agent/archive/tree/tree_permissions.h"
 #include "agent/archive/tree/tree_record.h"
 #include "agent/archive/tree/tree_survey.h"
+#include "agent/archive/webapps_links.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/digest/tree_digest.h"
 #include "common/archive/release_kind.h"
@@ -439,6 +440,14 @@ class LinkedTree final : public LinkedRelease {
                                     ", but only one of them is restarted and tested; give each a link of its own"));
   }
 
+  // This is no reason to refuse either, because an application may set its context path itself.
+  void RemarkOnChangingUrl() {
+    if (request_.place.unit().empty()) return;
+    const absl::StatusOr<UnitState> unit = places_.read_unit(request_.place.unit());
+    if (!unit.ok()) return;
+    for (std::string& line : WarnOfChangingUrls(*unit, target_)) remarks_.push_back(std::move(line));
+  }
+
   absl::Status CheckAndAdaptNext(const v1::StageArchive& act) {
     absl::Status status = SurveyDeployed({});
     if (status.ok() && !IsForKeptRelease(act)) status = CheckLinkDestinations();
@@ -446,6 +455,7 @@ class LinkedTree final : public LinkedRelease {
     if (status.ok() && unpacked_.has_value() && !IsForKeptRelease(act)) status = CheckLayout();
     if (status.ok()) RemarkOnGuess();
     if (status.ok()) RemarkOnSharedUse();
+    if (status.ok() && !IsForKeptRelease(act)) RemarkOnChangingUrl();
     if (status.ok()) status = CheckSiteFiles(kEver);
     // Staging has no gate, and what serves now may use files of a tree that has served. Only the switch changes that.
     if (status.ok() && !HasNextServed() && (unpacked_.has_value() || !act.only_compare())) status = AdaptNext();

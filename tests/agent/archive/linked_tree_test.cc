@@ -298,6 +298,24 @@ TEST_F(LinkedTreeTest, UnpacksNothingInWebapps) {
   EXPECT_THAT(Stage(TreeVersion("2")), IsRefusedNaming("would also deploy every earlier release"));
 }
 
+TEST_F(LinkedTreeTest, WarnsThatALinkInWebappsChangesTheUrl) {
+  SetJettyBase(At("srv"));
+  stage_.mutable_place()->set_unit("app");
+  fs::create_directory(At("srv/webapps"));
+  fs::create_directory_symlink(At("opt"), At("srv/webapps/other"));
+  EXPECT_EQ(RemarksOf(Stage(TreeVersion("2"))), "");
+
+  fs::create_directory_symlink("../../opt/app/", At("srv/webapps/shop"));
+  EXPECT_THAT(RemarksOf(Stage(TreeVersion("2"))), HasSubstr(At("srv/webapps/shop.xml")));
+  Write(At("srv/webapps/shop.xml"), "<Configure/>");
+  EXPECT_EQ(RemarksOf(Stage(TreeVersion("2"))), "");
+
+  target_ = At("srv/webapps/portal");
+  fs::create_directory_symlink(At("opt/app-1"), target_);
+  places_.archives_below = {At("opt")};
+  EXPECT_THAT(RemarksOf(Stage(TreeVersion("3"))), HasSubstr(At("srv/webapps/portal.xml")));
+}
+
 TEST_F(LinkedTreeTest, OnlyRootChoosesWhereTreesAreUnpacked) {
   if (!kIsRealRoot) GTEST_SKIP() << "only a link that root owns may lead to another directory";
   fs::create_directories(At("elsewhere/1"));
