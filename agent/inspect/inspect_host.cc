@@ -29,6 +29,7 @@
 #include "agent/inspect/jetty/masked_text.h"
 #include "agent/inspect/jetty/session_stores.h"
 #include "agent/inspect/path/path_inspection.h"
+#include "agent/inspect/start_directories.h"
 #include "agent/inspect/unit/java_process.h"
 #include "agent/inspect/unit/unit_reader.h"
 #include "agent/pacemaker/tool_facts.h"
@@ -166,6 +167,9 @@ Resource Begin(const v1::InspectedResource& asked) {
   resource.on_host.user = resource.unit.user;
   resource.on_host.group = resource.unit.group;
   for (v1::PathFact& path : InspectPaths(ReleaseFolders(resource), resource.on_host)) {
+    // A path of the description may have to be shared, which only a marker of every node proves.
+    const bool is_described = std::ranges::count(asked.paths(), path.path()) > 0;
+    if (!is_described && IsOwnStartDirectory(path, resource.jetty.base)) continue;
     *resource.releases.add_paths() = std::move(path);
   }
   // These come last and get no marker: the application names them, and the unit's user may be root.

@@ -98,6 +98,9 @@ If one of these is missing, the checks that need it report unknown.
   is shared. The files are removed right after the check, when the caller disconnects, or when the agent starts. If the
   application is listing the directory just then, the removal waits up to 0.8 s for it. The files never remain for more
   than a few minutes. Nothing else is changed.
+- **Directories that Jetty lists at its start.** Jetty exits if a file disappears from `modules`, `resources` or `lib`
+  while it lists them. They get a marker only if they are on a network file system or a bind mount, or if `paths`
+  or the unit names them.
 - **Exploded applications.** Jetty deploys a directory in `webapps` again when its entries change, so the marker goes
   into its `WEB-INF`. A directory without `WEB-INF` gets no marker. If `paths` names it, the type of its file system
   decides whether it counts as shared. Otherwise a share at just that directory is not detected.

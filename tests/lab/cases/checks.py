@@ -173,14 +173,26 @@ def _check_repeatedly(lab, times):
 
 
 def test_full_no_marker_disappears_while_jetty_lists_its_directory(lab):
-    answers = set()
-    with (_exploded_application(lab, "listing", {"index.jsp": LISTING_PAGE}),
-          concurrent.futures.ThreadPoolExecutor(1) as pool):
-        checks = pool.submit(_check_repeatedly, lab, 5)
-        while not checks.done():
-            answers.add(_page(lab, "listing"))
-            time.sleep(0.1)
-        checks.result()
+    modules = "/usr/share/jetty9/modules"
+
+    def list_during_checks():
+        answers = set()
+        with concurrent.futures.ThreadPoolExecutor(1) as pool:
+            checks = pool.submit(_check_repeatedly, lab, 5)
+            while not checks.done():
+                answers.add(_page(lab, "listing"))
+                time.sleep(0.1)
+            checks.result()
+        return answers
+
+    with _exploded_application(lab, "listing", {"index.jsp": LISTING_PAGE}):
+        answers = list_during_checks()
+        check(answers == {"markers=0"}, f"a directory on the node's own disk has got a marker: {answers}")
+        lab.must(NODE, "mount", "--bind", modules, modules)
+        try:
+            answers = list_during_checks()
+        finally:
+            lab.must(NODE, "umount", modules)
     check(answers == {"markers=0", "markers=1"}, f"a listing has failed, or none has met a marker: {answers}")
 
 
