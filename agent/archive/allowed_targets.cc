@@ -66,13 +66,17 @@ bool WasStagedBefore(const std::string& target, const std::string& releases) {
   return area.ok() && (*area)->has_directory();
 }
 
-bool MayReplace(const v1::StageArchive& act, const UnitState& unit) {
+bool IsWarOfEarlierVersion(const v1::StageArchive& act) {
   std::error_code error;
-  if (!fs::is_regular_file(act.target(), error)) return false;
   // A coordinator of the previous release names no unit.
-  if (act.described_earlier() || act.place().unit().empty()) return true;
+  return fs::is_regular_file(act.target(), error) && (act.described_earlier() || act.place().unit().empty());
+}
+
+bool IsDeployedByJetty(const std::string& target, const UnitState& unit) {
+  std::error_code error;
+  if (!fs::is_regular_file(target, error)) return false;
   const JettyFacts jetty = ReadJetty(unit);
-  return IsBelowAny(act.target(), jetty.archive_roots) || IsBelowAny(act.target(), {jetty.base});
+  return IsBelowAny(target, jetty.archive_roots) || IsBelowAny(target, {jetty.base});
 }
 
 // Other programs of the host use the jars of its packages, too.
@@ -95,7 +99,8 @@ std::string HowToAllow(const std::string& path) {
                       "\"' to /etc/jettyfleet/agent.conf on this node and restart jettyfleet-agent");
 }
 
-absl::Status CheckTargetAllowed(const v1::StageArchive& act, const UnitState& unit, const StagerPlaces& places) {
+absl::Status CheckTargetAllowed(const v1::StageArchive& act, const absl::StatusOr<UnitState>& unit,
+                                const StagerPlaces& places) {
   const std::string& target = act.target();
   if (IsInFolders(target, places.archives_below)) return absl::OkStatus();
   if (!IsWarPath(target) && (!IsJarPath(target) || BelongsToSystem(target))) {
@@ -103,10 +108,13 @@ absl::Status CheckTargetAllowed(const v1::StageArchive& act, const UnitState& un
                                                       " is outside the paths that rollouts are allowed to replace",
                                                       HowToAllow(target)));
   }
-  const std::vector<std::string> own = FoldersOf(unit);
-  if (IsBelowAny(target, own) || CommandNames(unit, target)) return absl::OkStatus();
-  if (IsWarPath(target) && (WasStagedBefore(target, places.releases) || MayReplace(act, unit))) return absl::OkStatus();
-  if (!unit.facts.error().empty()) return absl::UnavailableError(unit.facts.error());
+  if (IsWarPath(target) && (WasStagedBefore(target, places.releases) || IsWarOfEarlierVersion(act))) {
+    return absl::OkStatus();
+  }
+  if (!unit.ok()) return unit.status();
+  const std::vector<std::string> own = FoldersOf(*unit);
+  if (IsBelowAny(target, own) || CommandNames(*unit, target)) return absl::OkStatus();
+  if (IsWarPath(target) && IsDeployedByJetty(target, *unit)) return absl::OkStatus();
   return absl::FailedPreconditionError(absl::StrCat(target, " is outside the application's base directory (",
                                                     own.empty() ? "unknown" : own.front(), ")",
                                                     HowToAllow(ParentDirectory(target))));

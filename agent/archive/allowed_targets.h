@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "absl/status/status.h"
+#include "absl/status/statusor.h"
 #include "agent/archive/release_part.h"
 #include "agent/inspect/unit/unit_state.h"
 #include "proto/action.pb.h"
@@ -20,7 +21,9 @@ namespace jettyfleet {
 // than
 //   this restriction. Neither the process nor the coordinator is trusted enough to have root create a file.
 // A tree or any other file may hold programs that root runs, so only agent.conf can allow it.
-absl::Status CheckTargetAllowed(const v1::StageArchive& act, const UnitState& unit, const StagerPlaces& places);
+// Returns the error of `unit` if the answer depends on a unit that could not be read.
+absl::Status CheckTargetAllowed(const v1::StageArchive& act, const absl::StatusOr<UnitState>& unit,
+                                const StagerPlaces& places);
 
 // Returns true if `path` is one of `folders` or lies below one. Only links that root alone can replace are resolved.
 bool IsInFolders(const std::string& path, const std::vector<std::string>& folders);

@@ -127,7 +127,11 @@ absl::Status RemoveMade(const std::string& unit_name, const std::vector<Change>&
   for (const Change& change : changes) {
     if (change.is_due()) absl::c_copy(change.part->NamesForJetty(), std::back_inserter(archives));
   }
-  return archives.empty() ? absl::OkStatus() : RemoveMadeFiles(places.read_unit(unit_name), archives);
+  if (archives.empty()) return absl::OkStatus();
+  const absl::StatusOr<UnitState> unit = places.read_unit(unit_name);
+  if (unit.ok()) return RemoveMadeFiles(*unit, archives);
+  return absl::UnavailableError(absl::StrCat("cannot find Jetty's files for the previous release: ",
+                                             unit.status().message(), "; try again when systemd answers"));
 }
 
 std::set<std::string> TargetsOf(const v1::SwitchArchive& act) {

@@ -20,8 +20,8 @@ constexpr std::size_t kMaxChangedLines = 400;
 
 class ConfigurationPart final : public ReleasePart {
  public:
-  ConfigurationPart(DeployedConfiguration deployed, KeptDirectory kept, std::string sha256, UnitState unit,
-                    StagerPlaces places)
+  ConfigurationPart(DeployedConfiguration deployed, KeptDirectory kept, std::string sha256,
+                    absl::StatusOr<UnitState> unit, StagerPlaces places)
       : deployed_(std::move(deployed)),
         kept_(std::move(kept)),
         sha256_(std::move(sha256)),
@@ -45,7 +45,7 @@ class ConfigurationPart final : public ReleasePart {
   absl::Status Install(PartFile& archive) override { return deployed_.store().Publish(archive, sha256_); }
 
   v1::ActionResult FinishStaging(const v1::StageArchive& act) override {
-    if (!unit_.facts.error().empty()) return Failed(absl::UnavailableError(unit_.facts.error()));
+    if (!unit_.ok()) return Failed(unit_.status());
     const absl::StatusOr<Plan> plan = ReadAllowed();
     if (!plan.ok()) return Refused(plan.status());
     // The trial takes long, so it runs without the lock.
@@ -80,10 +80,7 @@ class ConfigurationPart final : public ReleasePart {
 
   absl::Status Remove(const std::string& sha256) override { return WithRemarks(deployed_.RemoveVersion(sha256)); }
 
-  absl::Status CheckAllowed() override {
-    if (!unit_.facts.error().empty()) return absl::UnavailableError(unit_.facts.error());
-    return ReadAllowed().status();
-  }
+  absl::Status CheckAllowed() override { return ReadAllowed().status(); }
 
   absl::Status Prepare(const std::string& /*in_place*/) override { return WithRemarks(deployed_.Prepare(sha256_)); }
   void Abandon() override { deployed_.Abandon(sha256_); }
@@ -100,6 +97,7 @@ class ConfigurationPart final : public ReleasePart {
 
   // Returns what the configuration would do, if this node's settings allow it.
   absl::StatusOr<Plan> ReadAllowed() {
+    if (!unit_.ok()) return unit_.status();
     absl::StatusOr<Plan> plan = deployed_.PlanFor(sha256_);
     if (!plan.ok()) return plan;
     // The site's own files that come back need no permission.
@@ -107,7 +105,7 @@ class ConfigurationPart final : public ReleasePart {
     const int pushed_count = plan->pushed.files_size();
     version.mutable_files()->DeleteSubrange(pushed_count, version.files_size() - pushed_count);
     const absl::Status allowed =
-        jettyfleet::CheckAllowed(unit_, deployed_.store().target(), version, places_.configuration_below);
+        jettyfleet::CheckAllowed(*unit_, deployed_.store().target(), version, places_.configuration_below);
     if (!allowed.ok()) return allowed;
     return plan;
   }
@@ -116,14 +114,15 @@ class ConfigurationPart final : public ReleasePart {
   absl::Status Try(const v1::StageArchive& act, const Plan& plan) const {
     if (plan.pushed.verbatim()) return absl::OkStatus();
     if (act.comes_with_tree()) return CheckXmlFiles(plan.files);
-    return TryConfiguration(unit_, act.target(), plan.files, plan.removed,
+    return TryConfiguration(*unit_, act.target(), plan.files, plan.removed,
                             {absl::StrCat(places_.state_dir, "/configuration/preview"), places_.program});
   }
 
   DeployedConfiguration deployed_;
   KeptDirectory kept_;
   const std::string sha256_;
-  const UnitState unit_;
+  // An interrupted switch can be completed without it.
+  const absl::StatusOr<UnitState> unit_;
   const StagerPlaces places_;
   // If somebody has edited the files, FinishStaging keeps them under this digest.
   std::string in_place_;
@@ -137,8 +136,8 @@ absl::StatusOr<std::unique_ptr<ReleasePart>> OpenConfigurationPart(const PartReq
   if (!store.ok()) return store.status();
   absl::StatusOr<KeptDirectory> kept = KeptDirectory::OpenAt(request.target, store->folder());
   if (!kept.ok()) return kept.status();
-  UnitState unit = places.read_unit(request.place.unit());
-  const absl::StatusOr<Credentials> user = CredentialsOf(unit.user, unit.group);
+  absl::StatusOr<UnitState> unit = places.read_unit(request.place.unit());
+  const absl::StatusOr<Credentials> user = unit.ok() ? CredentialsOf(unit->user, unit->group) : unit.status();
   DeployedConfiguration deployed(*std::move(store), {request.place.node(), request.place.address()},
                                  user.ok() ? user->group : 0);
   return std::make_unique<ConfigurationPart>(std::move(deployed), *std::move(kept), request.sha256, std::move(unit),

@@ -45,11 +45,12 @@ absl::Status LinkLaunchSettings(int directory, const fs::path& previous, const s
 
 // Returns true if the unit runs `jar` as a program or with -jar, so that no other jar beside it is loaded by a
 // wildcard.
-bool StartsOnly(const UnitState& unit, const fs::path& jar) {
-  const std::vector<std::string>& command = unit.exec_start;
+bool IsKnownToStartOnly(const absl::StatusOr<UnitState>& unit, const fs::path& jar) {
+  if (!unit.ok()) return false;
+  const std::vector<std::string>& command = unit->exec_start;
   for (std::size_t index = 0; index < command.size(); ++index) {
     const bool is_main = index == 0 || command[index - 1] == "-jar";
-    if (is_main && (fs::path(unit.working_directory) / command[index]).lexically_normal() == jar) return true;
+    if (is_main && (fs::path(unit->working_directory) / command[index]).lexically_normal() == jar) return true;
   }
   return false;
 }
@@ -158,7 +159,7 @@ class LinkedFile final : public LinkedRelease {
     if (!is_atomic_.has_value()) {
       const std::optional<LinkRecord> record = ReadLinkRecord(kept_, request_.sha256);
       is_atomic_ = !record.has_value() || !MayBeLoadedByWildcard(*record) ||
-                   StartsOnly(places_.read_unit(request_.place.unit()), target_);
+                   IsKnownToStartOnly(places_.read_unit(request_.place.unit()), target_);
     }
     return *is_atomic_;
   }

@@ -418,15 +418,16 @@ class LinkedTree final : public LinkedRelease {
 
   absl::Status CheckApplicationCanRead(const TreeListing& listing) const {
     if (request_.place.unit().empty()) return absl::OkStatus();
-    const UnitState unit = places_.read_unit(request_.place.unit());
-    const absl::StatusOr<Credentials> user = CredentialsOf(unit.user, unit.group);
+    const absl::StatusOr<UnitState> unit = places_.read_unit(request_.place.unit());
+    if (!unit.ok()) return unit.status();
+    const absl::StatusOr<Credentials> user = CredentialsOf(unit->user, unit->group);
     const std::string path = user.ok() ? FindUnreadableCode(listing, *user) : "";
     // If the deployed tree appears unreadable too, the application has rights that its unit's user does not show.
     if (path.empty() || (deployed_tree_.has_value() && !FindUnreadableCode(deployed_tree_->listing, *user).empty())) {
       return absl::OkStatus();
     }
     return absl::FailedPreconditionError(
-        absl::StrCat("user ", unit.user, " could not read ", ShownName(path),
+        absl::StrCat("user ", unit->user, " could not read ", ShownName(path),
                      ", because the archive makes it private; run 'chmod -R go+rX' on the code before you pack it"));
   }
 

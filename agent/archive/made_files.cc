@@ -4,6 +4,7 @@
 #include <cstring>
 #include <filesystem>
 #include <memory>
+#include <system_error>
 #include <vector>
 
 #include "absl/algorithm/container.h"
@@ -76,8 +77,14 @@ bool IsMadeOf(const std::string& folder, const std::string& archive) {
 absl::Status RemoveMadeFiles(const UnitState& unit, const std::vector<std::string>& archives) {
   const JettyLayout layout = LocateJetty({0, unit.working_directory, unit.environment, unit.exec_start});
   if (layout.base.empty()) return absl::OkStatus();
+  std::error_code error;
+  const std::vector<std::filesystem::path> entries = PathsIn(layout.base + "/work", &error);
+  if (error && error != std::errc::no_such_file_or_directory && error != std::errc::not_a_directory) {
+    return absl::UnavailableError(absl::StrCat("cannot list Jetty's files for the previous release in ", layout.base,
+                                               "/work: ", error.message(), "; repair that directory"));
+  }
   std::vector<std::string> made;
-  for (const std::filesystem::path& entry : PathsIn(layout.base + "/work")) {
+  for (const std::filesystem::path& entry : entries) {
     const auto is_source = [&entry](const std::string& archive) {
       return IsMadeOf(entry.filename().string(), archive);
     };

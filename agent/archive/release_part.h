@@ -22,8 +22,11 @@ namespace jettyfleet {
 // The stager waits for that, but for less than the coordinator allows for a switch (kSwitchTimeout).
 inline constexpr absl::Duration kStagerSystemdTimeout = absl::Seconds(20);
 
-inline UnitState ReadUnitForStager(const std::string& unit) {
-  return ReadUnitOn(sd_bus_open_system, unit, kStagerSystemdTimeout);
+// Returns Unavailable if systemd does not answer.
+inline absl::StatusOr<UnitState> ReadUnitForStager(const std::string& unit) {
+  UnitState state = ReadUnitOn(sd_bus_open_system, unit, kStagerSystemdTimeout);
+  if (!state.facts.error().empty()) return absl::UnavailableError(state.facts.error());
+  return state;
 }
 
 // Where the stager finds and keeps things, and what this node lets a coordinator change.
@@ -35,7 +38,7 @@ struct StagerPlaces {
   std::vector<std::string> archives_below;       // agent.conf
   std::string releases = "/var/lib/jettyfleet-releases";
   absl::StatusOr<std::string> (*unpack)(int archive, int directory) = UnpackWithoutRoot;
-  UnitState (*read_unit)(const std::string& unit) = ReadUnitForStager;
+  absl::StatusOr<UnitState> (*read_unit)(const std::string& unit) = ReadUnitForStager;
 };
 
 // Names the release that is to be staged, dropped or put in place.

@@ -77,7 +77,8 @@ grpc::ChannelArguments Arguments() {
 v1::ActionResult Stage(const v1::StageArchive& act, const Source& source) {
   if (!IsConfigurationPart(act)) {
     if (const absl::Status valid = CheckReleaseTarget(act.kind(), act.target()); !valid.ok()) return Refused(valid);
-    const UnitState unit = act.place().unit().empty() ? UnitState() : source.places.read_unit(act.place().unit());
+    const absl::StatusOr<UnitState> unit =
+        act.place().unit().empty() ? UnitState() : source.places.read_unit(act.place().unit());
     if (const absl::Status allowed = CheckTargetAllowed(act, unit, source.places); !allowed.ok()) {
       return Refused(allowed);
     }

@@ -183,7 +183,9 @@ class ArchiveActsTest : public testing::Test {
   }
 
   const TemporaryDirectory directory_;
-  const StagerPlaces places_ = {.releases = directory_ / "kept", .unpack = UnpackHere};
+  StagerPlaces places_ = {.releases = directory_ / "kept",
+                          .unpack = UnpackHere,
+                          .read_unit = [](const std::string&) -> absl::StatusOr<UnitState> { return UnitState(); }};
   std::string target_ = directory_ / "webapps/app.war";
   v1::ReleaseKind kind_ = v1::RELEASE_KIND_UNSPECIFIED;
   const std::string old_ = ZipOfAbout(700000, 1);
@@ -208,6 +210,45 @@ auto IsRefused(const std::string& part) { return Is(v1::ActionResult::OUTCOME_RE
 auto IsFailed(const std::string& part) { return Is(v1::ActionResult::OUTCOME_FAILED, part); }
 
 MATCHER_P(Moves, bytes, "") { return arg.archive().moved_bytes() == static_cast<uint64_t>(bytes); }
+
+TEST_F(ArchiveActsTest, NoSwitchPassesOnAFailedRead) {
+  static std::string base;
+  base = directory_ / "base";
+  fs::create_directories(base);
+  WriteBytes(target_, old_);
+  ASSERT_THAT(Stage(new_), IsDone());
+  const struct {
+    const char* source;
+    std::function<void()> fail;
+    const char* named;
+  } cases[] = {
+      {"the unit's state", [this] { unit_state_ = absl::UnavailableError("no answer"); }, "no answer"},
+      {"the unit's settings",
+       [this] {
+         places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
+           return absl::UnavailableError("no answer");
+         };
+       },
+       "no answer"},
+      {"Jetty's work directory", [] { fs::create_symlink("work", base + "/work"); }, "/base/work"},
+  };
+  const auto repair = [this] {
+    unit_state_ = "inactive";
+    places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
+      return UnitState{.environment = {{"JETTY_BASE", base}}};
+    };
+    fs::remove(base + "/work");
+  };
+  for (const auto& one : cases) {
+    SCOPED_TRACE(one.source);
+    repair();
+    one.fail();
+    EXPECT_THAT(Switch(new_), IsRefused(one.named));
+    EXPECT_TRUE(ReadBytes(target_) == old_);
+  }
+  repair();
+  EXPECT_THAT(Switch(new_), IsDone());
+}
 
 TEST_F(ArchiveActsTest, StagesOutsideTheTargetsDirectoryAndLeavesItAlone) {
   WriteBytes(target_, old_);

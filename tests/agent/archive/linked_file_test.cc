@@ -64,7 +64,7 @@ TEST_F(LinkedFileTest, AWildcardFindsOnlyTheReleaseThatTheLinkNames) {
 TEST_F(LinkedFileTest, TheSitesJarKeepsItsNameIfTheUnitStartsTheLinkAlone) {
   static std::string directory;
   directory = At("opt");
-  places_.read_unit = [](const std::string&) {
+  places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
     return UnitState{.working_directory = directory, .exec_start = {"/usr/bin/java", "-jar", "app.jar"}};
   };
   Deploy("two");

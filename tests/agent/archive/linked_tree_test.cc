@@ -156,11 +156,19 @@ TEST_F(LinkedTreeTest, AReleaseMayTakeAccessAwayAndARollbackGivesItBack) {
 
 TEST_F(LinkedTreeTest, RefusesCodeThatThePackersUmaskHidesFromTheApplication) {
   stage_.mutable_place()->set_unit("app");
-  places_.read_unit = [](const std::string&) { return UnitState{.user = "nobody"}; };
+  places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> { return UnitState{.user = "nobody"}; };
   Deploy(TreeVersion("2"));
   EXPECT_THAT(Stage(Pack("a.tar", {{"version", "3", 0600}, {"lib/new.jar", "x", 0600}})),
               IsRefusedNaming("lib/new.jar"));
   EXPECT_THAT(Stage(Pack("a.tar", {{"version", "3", 0600}, {"lib/app.jar", "x", 0600}})), Succeeds());
+}
+
+TEST_F(LinkedTreeTest, IsNotStagedIfTheApplicationsUserIsUnknown) {
+  stage_.mutable_place()->set_unit("app");
+  places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
+    return absl::UnavailableError("no answer");
+  };
+  EXPECT_THAT(Stage(TreeVersion("2")).message(), HasSubstr("no answer"));
 }
 
 TEST_F(LinkedTreeTest, AFailedOrInterruptedUnpackingLeavesNothing) {
@@ -256,7 +264,9 @@ TEST_F(LinkedTreeTest, AWebApplicationLosesItsCompiledPages) {
   if (!kIsRealRoot) GTEST_SKIP() << "the pages are removed with the rights of the unit's user";
   static std::string base;
   base = At("srv/base");
-  places_.read_unit = [](const std::string&) { return UnitState{.environment = {{"JETTY_BASE", base}}}; };
+  places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
+    return UnitState{.environment = {{"JETTY_BASE", base}}};
+  };
   Write(base + "/work/jetty-0_0_0_0-8080-app-_shop-any-/jsp/index_jsp.class", "old");
   Write(base + "/work/jetty-0_0_0_0-8080-other-_other-any-/jsp/index_jsp.class", "other");
   Deploy(TreeVersion("2", {{"WEB-INF/web.xml", "x"}}));

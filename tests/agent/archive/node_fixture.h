@@ -235,7 +235,11 @@ class TestNode {
 
   const TemporaryDirectory directory_;
   const std::string root_ = std::filesystem::canonical(directory_.path());
-  StagerPlaces places_ = {.state_dir = At("state"), .units = At("units"), .releases = At("kept"), .unpack = UnpackHere};
+  StagerPlaces places_ = {.state_dir = At("state"),
+                          .units = At("units"),
+                          .releases = At("kept"),
+                          .unpack = UnpackHere,
+                          .read_unit = [](const std::string&) -> absl::StatusOr<UnitState> { return UnitState(); }};
   std::string target_ = At("opt/app");
   v1::ReleaseKind kind_ = v1::RELEASE_KIND_TREE;
   uint32_t keep_ = 3;

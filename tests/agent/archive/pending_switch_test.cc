@@ -27,6 +27,10 @@ class PendingSwitchTest : public testing::Test {
     std::filesystem::create_directories(base_);
     places_.state_dir = directory_ / "state";
     places_.units = directory_ / "units";
+    // Completing a switch must not depend on systemd, which may be busy with the boot.
+    places_.read_unit = [](const std::string&) -> absl::StatusOr<UnitState> {
+      return absl::UnavailableError("no answer");
+    };
   }
 
   std::string Kept(const std::string& content) const {

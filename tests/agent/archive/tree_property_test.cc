@@ -332,7 +332,6 @@ class ConfigurationScenario : public TestNode {
     kind_ = v1::RELEASE_KIND_CONFIGURATION;
     keep_ = Pick(3);
     places_.configuration_below = {target_};
-    places_.read_unit = [](const std::string&) { return UnitState(); };
     for (const std::string& directory : {target_, At("state")}) fs::create_directories(directory);
     for (int files = Pick(4); files > 0; --files) WriteOwnFile();
     for (int version = 0; version < kVersions; ++version) {
