@@ -94,6 +94,11 @@ CREATE INDEX IF NOT EXISTS records_of_beginnings ON records (sequence, cluster) 
 
 absl::Status SqliteError(sqlite3* connection, const std::string& path, int code) {
   const int primary = code & 0xff;
+  // SQLite reports a read that the disk has failed as corruption, and leaves the cause only in errno.
+  if (const int cause = errno; primary == SQLITE_CORRUPT && (cause == EIO || cause == ENXIO)) {
+    return absl::UnavailableError(absl::StrCat("journal ", path, ": cannot be read (", std::strerror(cause),
+                                               "); it may be intact, so check its disk with 'journalctl -k' first"));
+  }
   // A failing COMMIT leaves no system error with the connection, but in errno.
   const int system_error = sqlite3_system_errno(connection) != 0 ? sqlite3_system_errno(connection) : errno;
   const std::string journal = absl::StrCat("journal ", path, ": ");
@@ -214,6 +219,7 @@ absl::Status SqliteDatabase::BringUpToDate() {
 absl::Status SqliteDatabase::Query(const char* sql, SqlValues values,
                                    absl::FunctionRef<absl::StatusOr<bool>(const SqlRow&)> visit) const {
   sqlite3_stmt* statement = nullptr;
+  errno = 0;
   int code = sqlite3_prepare_v2(connection_.get(), sql, -1, &statement, nullptr);
   const SqlitePtr<sqlite3_stmt> owned(statement);
   int parameter = 0;

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <cerrno>
 #include <filesystem>
 #include <fstream>
 
@@ -169,6 +170,39 @@ TEST_F(SqliteOpenTest, ADamagedFile) {
   file << std::string(40000, '\xa5');
   file.close();
   ExpectRefused(state_, absl::StatusCode::kDataLoss, "is damaged");
+}
+
+// While an object of this class lives, SQLite can read only the first page of a file.
+class FailingDisk {
+ public:
+  FailingDisk() { Use(reinterpret_cast<sqlite3_syscall_ptr>(Read)); }
+  ~FailingDisk() { Use(nullptr); }
+
+ private:
+  static ssize_t Read(int fd, void* bytes, std::size_t size, off_t offset) {
+    if (offset == 0) return pread(fd, bytes, size, offset);
+    errno = EIO;
+    return -1;
+  }
+  static void Use(sqlite3_syscall_ptr call) {
+    sqlite3_vfs* const vfs = sqlite3_vfs_find(nullptr);
+    for (const char* const name : {"pread", "pread64"}) vfs->xSetSystemCall(vfs, name, call);
+  }
+};
+
+TEST_F(SqliteOpenTest, AFailingDiskIsNotTakenForDamage) {
+  {
+    auto journal = SqliteJournal::Open(state_);
+    ASSERT_TRUE(journal.ok());
+    ASSERT_TRUE(AppendEvent(**journal, "before").ok());
+  }
+  {
+    const FailingDisk disk;
+    ExpectRefused(state_, absl::StatusCode::kUnavailable, "Input/output error");
+  }
+  const auto journal = SqliteJournal::Open(state_);
+  ASSERT_TRUE(journal.ok()) << journal.status();
+  EXPECT_THAT(Texts(**journal), testing::ElementsAre("before"));
 }
 
 TEST_F(SqliteOpenTest, ASecondCoordinatorIsRefusedAndTheFirstGoesOn) {
