@@ -204,6 +204,7 @@ void HostObserver::Observe(const v1::Observe& what, std::function<void()> done) 
 v1::HostReport HostObserver::Snapshot() const {
   v1::HostReport report;
   for (const auto& [name, unit] : units_.units()) *report.add_units() = unit;
+  report.set_unit_list_error(units_.list_error());
   for (const auto& [key, port] : ports_.ports()) *report.add_ports() = port;
   for (auto& [resource, fact] : health_.facts()) *report.add_http() = fact;
   if (cluster_.cluster().has_observed_at()) *report.mutable_cluster() = cluster_.cluster();

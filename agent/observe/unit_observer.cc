@@ -170,6 +170,7 @@ void UnitObserver::BeginPass() {
 }
 
 void UnitObserver::OnListed(absl::StatusOr<std::set<std::string>> listed) {
+  SetListError(std::string(listed.status().message()));
   pass_->names = watched_;
   if (listed.ok()) {
     for (const std::string& unit : *listed) {
@@ -219,6 +220,13 @@ void UnitObserver::EndPass() {
   if (again_ || !waiting_.empty()) BeginPass();
 }
 
+void UnitObserver::SetListError(const std::string& error) {
+  if (std::exchange(list_error_, error) == error) return;
+  v1::HostChange change;
+  change.set_unit_list_error(error);
+  on_change_(std::move(change));
+}
+
 void UnitObserver::Refresh(const std::string& unit) {
   if (const auto [refreshing, first] = refreshing_.emplace(unit, false); !first) {
     refreshing->second = true;
@@ -248,6 +256,7 @@ void UnitObserver::OnLost(const std::string& why) {
 }
 
 void UnitObserver::PublishUnknown(const std::string& why, bool even_if_same) {
+  SetListError(why);
   std::set<std::string> names = watched_;
   for (const auto& [unit, fact] : units_) names.insert(unit);
   for (const std::string& unit : names) {

@@ -51,6 +51,8 @@ class UnitObserver {
   void NoteMissingAnswer(const std::string& unit);
 
   const std::map<std::string, v1::UnitFact>& units() const { return units_; }
+  // Says why the last listing has failed, in which case units() may be incomplete. It is empty after one that worked.
+  const std::string& list_error() const { return list_error_; }
   // nullptr when it is not observed.
   const v1::UnitFact* Find(const std::string& unit) const;
 
@@ -81,6 +83,7 @@ class UnitObserver {
   void OnListed(absl::StatusOr<std::set<std::string>> listed);
   void OnRead(const std::string& unit, absl::StatusOr<v1::UnitFact> fact);
   void EndPass();
+  void SetListError(const std::string& error);
   // Reads one unit outside of a pass; once more where it is asked for again meanwhile.
   void Refresh(const std::string& unit);
   void RefreshSoon(const std::string& unit);
@@ -99,6 +102,7 @@ class UnitObserver {
   const std::function<void(v1::HostChange)> on_change_;
   UnitBus bus_;
   std::string lost_because_ = "systemd has not been asked yet";
+  std::string list_error_;
   std::set<std::string> watched_;
   std::map<std::string, v1::UnitFact> units_;
   std::optional<Pass> pass_;

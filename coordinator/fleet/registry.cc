@@ -294,6 +294,7 @@ void Registry::TakeChange(const HostKey& key, const v1::HostChange& change, absl
   for (const std::string& gone : change.units_gone()) {
     EraseIf(report.mutable_units(), [&](const v1::UnitFact& unit) { return unit.unit() == gone; });
   }
+  if (change.has_unit_list_error()) report.set_unit_list_error(change.unit_list_error());
   Upsert(change.ports(), report.mutable_ports(), [](const v1::PortFact& a, const v1::PortFact& b) {
     return a.resource() == b.resource() && a.port() == b.port();
   });

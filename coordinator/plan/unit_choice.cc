@@ -42,6 +42,23 @@ std::string WhatNodesHave(const std::map<std::string, std::set<std::string>>& un
   });
 }
 
+// Returns an error if systemd has not answered on a node, so that the node may have `unit` although it has not reported
+// it. For "auto", that holds of every unit.
+absl::Status CheckUnitIsKnown(const HostView& host, const std::string& unit) {
+  const auto unknown = [&host](const std::string& why) {
+    return absl::FailedPreconditionError(absl::StrCat("the units of ", host.host,
+                                                      " are unknown, because its agent could not read them (", why,
+                                                      "); run 'systemctl status' on ", host.host, ", and try again"));
+  };
+  for (const v1::UnitFact& fact : host.report.units()) {
+    const bool is_named = fact.unit() == absl::StrCat(unit, kSuffix);
+    const bool is_candidate = is_named || (unit == "auto" && !absl::StrContains(fact.unit(), "@."));
+    if (is_candidate && !fact.error().empty()) return unknown(fact.error());
+    if (is_named) return absl::OkStatus();
+  }
+  return host.report.unit_list_error().empty() ? absl::OkStatus() : unknown(host.report.unit_list_error());
+}
+
 bool Holds(const v1::ClusterDescription& description, const v1::LoadBalancerDescription& balancer) {
   return std::any_of(description.load_balancers().begin(), description.load_balancers().end(),
                      [&balancer](const v1::LoadBalancerDescription& other) {
@@ -71,6 +88,9 @@ absl::Status ChooseUnits(const ClusterView& view, v1::ClusterDescription* descri
   }
   const std::map<std::string, std::set<std::string>> units = UnitsByNode(view, nodes);
   for (v1::ResourceDescription& resource : *description->mutable_resources()) {
+    for (const std::string& node : nodes) {
+      if (absl::Status known = CheckUnitIsKnown(*ConnectedNode(view, node), resource.unit()); !known.ok()) return known;
+    }
     std::set<std::string> everywhere = units.begin()->second;
     for (const auto& [node, found] : units) {
       std::erase_if(everywhere, [&found = found](const std::string& unit) { return !found.contains(unit); });

@@ -211,6 +211,9 @@ void FleetDesk::FinishDiscover(const std::string& cluster, absl::Time since, con
       response->add_remarks(absl::StrCat(node, ": its agent is not connected, so its units are unknown"));
       continue;
     }
+    if (const std::string& error = host.report.unit_list_error(); !error.empty()) {
+      response->add_remarks(absl::StrCat(node, ": its units could not be listed (", error, "); try again"));
+    }
     std::map<std::string, v1::UnitFact> units;
     if (java.contains(node)) {
       units = java.at(node);

@@ -395,7 +395,9 @@ TEST_F(UnitObserverTest, WithoutAnyBusWatchedUnitsAreUnknown) {
   ASSERT_NE(observer_.Find("shop.service"), nullptr);
   EXPECT_EQ(observer_.Find("shop.service")->active_state(), "");
   EXPECT_THAT(observer_.Find("shop.service")->error(), HasSubstr("No such file"));
-  EXPECT_EQ(changes_.size(), 1u);
+  ASSERT_EQ(changes_.size(), 2u);
+  EXPECT_THAT(changes_[0].unit_list_error(), HasSubstr("No such file"));
+  EXPECT_EQ(changes_[1].units_size(), 1);
 }
 
 TEST_F(UnitObserverTest, AFailedListingIsNotAnEmptyOne) {
@@ -406,6 +408,20 @@ TEST_F(UnitObserverTest, AFailedListingIsNotAnEmptyOne) {
   EXPECT_THAT(Names(), ElementsAre("jetty9.service"));
   EXPECT_EQ(FactsOf("jetty9.service", before).back().active_state(), "active");
   for (const v1::HostChange& change : changes_) EXPECT_THAT(change.units_gone(), IsEmpty());
+}
+
+TEST_F(UnitObserverTest, AFailedListingIsReportedUntilOneWorks) {
+  systemd_.refuses_to_list = true;
+  observer_.Start();
+  Read();
+  EXPECT_NE(observer_.list_error(), "");
+  systemd_.refuses_to_list = false;
+  Read();
+  std::vector<std::string> reported;
+  for (const v1::HostChange& change : changes_) {
+    if (change.has_unit_list_error()) reported.push_back(change.unit_list_error());
+  }
+  EXPECT_THAT(reported, ElementsAre(testing::Not(IsEmpty()), IsEmpty()));
 }
 
 TEST_F(UnitObserverTest, AUnitThatCannotBeReadIsUnknown) {

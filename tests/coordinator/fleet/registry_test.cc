@@ -62,6 +62,19 @@ TEST(Registry, ChangesReplaceTheFactWithTheSameKeyOnly) {
   EXPECT_EQ(report.units(0).unit(), "b.service");
 }
 
+TEST(Registry, AFailedListingOfUnitsIsKeptUntilItIsWithdrawn) {
+  Registry registry = MakeRegistry();
+  registry.Connected(kNode, v1::Hello(), kNow);
+  const v1::HostReport& report = registry.Find("blue")->nodes.at("node-01").report;
+  for (const char* const error : {"no answer", ""}) {
+    v1::HostChange change;
+    change.set_unit_list_error(error);
+    registry.TakeChange(kNode, change, kNow);
+    registry.TakeChange(kNode, UnitChange("a.service", "active"), kNow);
+    EXPECT_EQ(report.unit_list_error(), error);
+  }
+}
+
 TEST(Registry, AServerThatIsGoneIsForgotten) {
   Registry registry = MakeRegistry();
   registry.Connected(kNode, v1::Hello(), kNow);

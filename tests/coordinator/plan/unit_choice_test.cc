@@ -44,6 +44,29 @@ TEST(UnitChoice, AutoIsTheOneThatEveryNodeHas) {
   EXPECT_EQ(description.resources(0).unit(), "jetty9");
 }
 
+TEST(UnitChoice, AUnitThatCouldNotBeReadIsNotMissing) {
+  ClusterView unread = ViewWithUnits();
+  v1::UnitFact* const fact = unread.nodes.at("node-03").report.mutable_units(0);
+  fact->clear_load_state();
+  fact->set_error("no answer");
+  ClusterView unlisted = ViewWithUnits();
+  unlisted.nodes.at("node-03").report.clear_units();
+  unlisted.nodes.at("node-03").report.set_unit_list_error("no answer");
+  for (const ClusterView& view : {unread, unlisted}) {
+    for (const v1::ClusterDescription& description : {view.description, Auto(view)}) {
+      EXPECT_THAT(Why(view, description),
+                  testing::AllOf(HasSubstr("node-03"), HasSubstr("no answer"), testing::Not(HasSubstr("has none"))));
+    }
+  }
+}
+
+TEST(UnitChoice, OnlyAutoNeedsToKnowEveryUnit) {
+  ClusterView view = ViewWithUnits();
+  view.nodes.at("node-03").report.set_unit_list_error("no answer");
+  EXPECT_EQ(Why(view, view.description), "");
+  EXPECT_THAT(Why(view, Auto(view)), HasSubstr("no answer"));
+}
+
 TEST(UnitChoice, OneThatSomeNodesHaveIsNoneOfThem) {
   ClusterView view = ViewWithUnits();
   GiveUnit(&view, "node-02", "jetty12.service");
