@@ -88,8 +88,9 @@ absl::StatusOr<v1::LbServerFact> CheckPortObserver::LookAt(const v1::WatchedServ
   // What is seen first may have been so for a moment only. The times also begin again if the clock was set back.
   if (is_new || state.is_open != is_open || now < state.changed_at) state = {.is_open = is_open, .changed_at = now};
   state.is_switched_on = is_open || IsResponderRunning(number);
-  state.reports_health =
-      !may_report_enabled_ || RelayOf(kCheckSettingsDirectory, number) == CheckPortRelay::kEverything;
+  const CheckPortRelay relay = RelayOf(kCheckSettingsDirectory, number);
+  state.relays = relay != CheckPortRelay::kNothing;
+  state.reports_health = !may_report_enabled_ || relay == CheckPortRelay::kEverything;
   state.health = node_.health(watched.resource()).healthy();
   state.connections = 0;
   for (const auto& [peer, count] : *connections) state.connections += count;
@@ -101,7 +102,9 @@ absl::StatusOr<v1::LbServerFact> CheckPortObserver::LookAt(const v1::WatchedServ
 void CheckPortObserver::NoteChecks(Port* port) const {
   for (const TcpArrival& arrival : port->tap->Read()) {
     // A load balancer may run on this node, so its own addresses count except during the agent's own request.
-    if (!port->is_asking || !node_.is_own_address(arrival.peer)) port->state.asked_at = arrival.at;
+    if (port->is_asking && node_.is_own_address(arrival.peer)) continue;
+    port->state.asked_at = arrival.at;
+    port->state.tls_checks.Add(arrival);
   }
 }
 

@@ -11,6 +11,8 @@ namespace jettyfleet {
 namespace {
 
 constexpr absl::Duration kShortestWaitForCheck = absl::Seconds(10);
+// The handshakes of this many connections may still be on their way.
+constexpr int kMostAttemptsWithoutHandshake = 2;
 
 std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::WatchedServer& watched,
                                                                      const CheckPortState& state, absl::Time now) {
@@ -30,6 +32,13 @@ std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::W
                          watched.check_port(),
                          ", allow that port in the firewall, and compare notices_within with the check interval")};
   }
+  const TlsChecks& tls = state.tls_checks;
+  if (!state.relays && tls.first_at.has_value() && tls.last_at - *tls.first_at > longest_silence) {
+    return {
+        Fact::SERVER_STATE_FAILING,
+        absl::StrCat("but it is checked only over TLS, which it refuses. Switch the load balancer's checks on port ",
+                     watched.check_port(), " to plain HTTP")};
+  }
   if (!state.own_request_error.has_value() || state.asked_at < state.changed_at ||
       now - state.changed_at < notices_within) {
     return {Fact::SERVER_STATE_AWAITS_CHECK, "but the load balancer may not have noticed yet"};
@@ -41,6 +50,18 @@ std::pair<v1::LbServerFact::ServerState, std::string> JudgeCheckPort(const v1::W
 }
 
 }  // namespace
+
+void TlsChecks::Add(const TcpArrival& arrival) {
+  if (arrival.is_connection_attempt) {
+    if (first_at.has_value() && ++other_attempts > kMostAttemptsWithoutHandshake) *this = {};
+  } else if (arrival.protocol == TcpArrival::Protocol::kTlsOrHttp2) {
+    first_at = first_at.value_or(arrival.at);
+    last_at = arrival.at;
+    other_attempts = std::max(other_attempts - 1, 0);
+  } else {
+    *this = {};
+  }
+}
 
 v1::LbServerFact FactOf(const v1::WatchedServer& watched, const CheckPortState& state, absl::Time now) {
   v1::LbServerFact fact;

@@ -7,10 +7,22 @@
 #include <string>
 
 #include "absl/time/time.h"
+#include "agent/sockets/tcp_tap.h"
 #include "proto/observation.pb.h"
 #include "proto/session.pb.h"
 
 namespace jettyfleet {
+
+// Describes the latest series of connections to a check port that have all begun with TLS.
+struct TlsChecks {
+  void Add(const TcpArrival& arrival);
+
+  // The series is empty while this is unset.
+  std::optional<absl::Time> first_at;
+  absl::Time last_at = absl::InfinitePast();
+  // This counts the series' connection attempts that no TLS handshake has followed.
+  int other_attempts = 0;
+};
 
 struct CheckPortState {
   // The port's units run. It is still closed while the application does not serve.
@@ -20,6 +32,9 @@ struct CheckPortState {
   absl::Time changed_at;
   // Somebody other than the agent last tried to connect at this time.
   absl::Time asked_at = absl::InfinitePast();
+  // A port that does not relay refuses TLS.
+  bool relays = false;
+  TlsChecks tls_checks = {};
   // This is unset until the agent has asked the open port itself, and empty if it got an answer.
   std::optional<std::string> own_request_error;
   // This counts the busy connections to the application's port.

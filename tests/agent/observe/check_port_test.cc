@@ -51,6 +51,32 @@ TEST_F(CheckPortTest, ARelayOrAnOlderCoordinatorGetsTheStatesOfTheFirstCheckPort
   EXPECT_EQ(After(absl::Seconds(10)).server_state(), Fact::SERVER_STATE_FAILING);
 }
 
+TEST_F(CheckPortTest, FailsIfItIsCheckedOnlyOverTlsAndDoesNotRelay) {
+  // A connection arrives every 2 s. T begins with TLS, H with plain HTTP, and C only connects.
+  const struct {
+    std::string connections;
+    bool relays;
+    Fact::ServerState expected;
+  } cases[] = {
+      {"TTTTTTTTTTTTT", false, Fact::SERVER_STATE_FAILING},   {"HCTTTTTTTTTTTTT", false, Fact::SERVER_STATE_FAILING},
+      {"TTTTTTTTTTTTT", true, Fact::SERVER_STATE_ENABLED},    {"TTTTTTTTTTTTTH", false, Fact::SERVER_STATE_ENABLED},
+      {"HHHHHHHHHHHHTTT", false, Fact::SERVER_STATE_ENABLED}, {"CTCTCTCTCTCTCTCT", false, Fact::SERVER_STATE_ENABLED},
+  };
+  for (const auto& one : cases) {
+    state_ = {.is_switched_on = true, .is_open = true, .changed_at = since_, .relays = one.relays};
+    state_.own_request_error = "";
+    state_.asked_at = since_;
+    for (const char kind : one.connections) {
+      state_.asked_at += absl::Seconds(2);
+      state_.tls_checks.Add({.at = state_.asked_at, .is_connection_attempt = true});
+      if (kind == 'C') continue;
+      const auto protocol = kind == 'T' ? TcpArrival::Protocol::kTlsOrHttp2 : TcpArrival::Protocol::kPlainHttp1;
+      state_.tls_checks.Add({.at = state_.asked_at, .protocol = protocol});
+    }
+    EXPECT_EQ(After(state_.asked_at - since_).server_state(), one.expected) << one.connections;
+  }
+}
+
 TEST_F(CheckPortTest, NeverSpeaksForTheBalancer) {
   state_.is_switched_on = true;
   const Fact closed = After(absl::Minutes(1));
