@@ -208,6 +208,7 @@ absl::Status LoadToolXml(const char* tool, const std::string& printed, pugi::xml
 }
 
 v1::QuorumFact ParseQuorumtool(int exit_code, const std::string& text) {
+  constexpr std::size_t kLongestRingId = 32;
   v1::QuorumFact fact;
   v1::Answer printed = v1::ANSWER_UNSPECIFIED;
   bool told = false;
@@ -228,6 +229,7 @@ v1::QuorumFact ParseQuorumtool(int exit_code, const std::string& text) {
     if (key == "Total votes" && absl::SimpleAtoi(number, &parsed)) fact.set_total_votes(parsed);
     // "2 Activity blocked" without quorum.
     if (key == "Quorum" && absl::SimpleAtoi(number, &parsed)) fact.set_quorum(parsed);
+    if (key == "Ring ID") fact.set_ring_id(std::string(number.substr(0, kLongestRingId)));
     if (key == "Flags") {
       for (const absl::string_view flag : absl::StrSplit(value, ' ', absl::SkipEmpty())) {
         fact.add_flags(std::string(flag));

@@ -3,7 +3,9 @@
 // everything else on the node has to wait, works 10 ms for each of them; this makes one.
 #include <corosync/votequorum.h>
 #include <dlfcn.h>
+#include <poll.h>
 
+#include <cinttypes>
 #include <cstdio>
 #include <cstdlib>
 
@@ -32,6 +34,22 @@ int Fail(const char* doing, const char* why) {
   return kUnknown;
 }
 
+void PrintRingId(votequorum_handle_t, uint64_t, votequorum_ring_id_t ring, uint32_t, uint32_t*) {
+  std::printf("Ring ID: %" PRIx32 ".%" PRIx64 "\n", ring.nodeid, ring.seq);
+}
+
+// Corosync names its ring only in a notification, which calls PrintRingId. The votes are valid without it.
+void RequestRingId(void* library, votequorum_handle_t connection) {
+  constexpr int kTimeoutMs = 500;
+  const auto track = reinterpret_cast<decltype(&votequorum_trackstart)>(dlsym(library, "votequorum_trackstart"));
+  const auto get_fd = reinterpret_cast<decltype(&votequorum_fd_get)>(dlsym(library, "votequorum_fd_get"));
+  const auto dispatch = reinterpret_cast<decltype(&votequorum_dispatch)>(dlsym(library, "votequorum_dispatch"));
+  if (track == nullptr || get_fd == nullptr || dispatch == nullptr) return;
+  pollfd events = {.fd = -1, .events = POLLIN, .revents = 0};
+  if (track(connection, 0, CS_TRACK_CURRENT) != CS_OK || get_fd(connection, &events.fd) != CS_OK) return;
+  if (poll(&events, 1, kTimeoutMs) > 0) dispatch(connection, CS_DISPATCH_ALL);
+}
+
 int Print(const votequorum_info& info) {
   const bool quorate = (info.flags & VOTEQUORUM_INFO_QUORATE) != 0;
   std::printf("Quorate: %s\nExpected votes: %u\nTotal votes: %u\nQuorum: %u\nFlags:", quorate ? "Yes" : "No",
@@ -56,10 +74,12 @@ int main(int argc, char** argv) {
   const auto get_info = reinterpret_cast<decltype(&votequorum_getinfo)>(dlsym(library, "votequorum_getinfo"));
   if (initialize == nullptr || get_info == nullptr) return Fail("Corosync's library", "it lacks a function");
   votequorum_handle_t connection = 0;
-  votequorum_callbacks_t no_callbacks = {};
-  if (initialize(&connection, &no_callbacks) != CS_OK) return Fail("connecting", "Corosync does not answer");
+  votequorum_callbacks_t callbacks = {};
+  callbacks.votequorum_nodelist_notify_fn = PrintRingId;
+  if (initialize(&connection, &callbacks) != CS_OK) return Fail("connecting", "Corosync does not answer");
   votequorum_info info = {};
   if (get_info(connection, static_cast<unsigned int>(id), &info) != CS_OK)
     return Fail("asking", "Corosync returned no result");
+  RequestRingId(library, connection);
   return Print(info);
 }

@@ -19,6 +19,10 @@ std::string NotSeen(const AuditObservations& now, const std::string& node) {
     return absl::StrCat("node ", node,
                         " did not report a digest of its CIB; its agent may be older than the coordinator");
   }
+  for (const v1::ResourceDescription& resource : now.view.description.resources()) {
+    const v1::UnitFact* const unit = FindBy(host->report.units(), &v1::UnitFact::unit, resource.unit() + ".service");
+    if (unit != nullptr && !unit->error().empty()) return absl::StrCat("node ", node, ": ", unit->error());
+  }
   return now.leftovers.count(node) > 0 ? "" : absl::StrCat("node ", node, " has not been checked for leftover changes");
 }
 
@@ -56,6 +60,9 @@ absl::Status AddServers(const AuditObservations& now, v1::AuditBaseline* baselin
       const std::string target = absl::StrCat(fact.backend(), "/", fact.server());
       if (fact.backend() != described.backend()) continue;
       if (NodeOfServer(now.view.description, described.host(), target).empty()) continue;
+      if (!fact.error().empty()) {
+        return absl::UnavailableError(absl::StrCat("load balancer ", described.host(), ": ", fact.error()));
+      }
       v1::AuditBaseline::Server* const server = baseline->add_servers();
       server->set_host(described.host());
       server->set_backend(fact.backend());
@@ -85,6 +92,7 @@ absl::StatusOr<v1::AuditBaseline> TakeAuditBaseline(const AuditObservations& now
     if (node.online()) *baseline.add_nodes() = node;
   }
   baseline.set_maintenance_mode(fact.maintenance_mode());
+  baseline.set_ring_id(fact.quorum().ring_id());
   AddInstances(fact, &baseline);
   *baseline.mutable_failures() = fact.failures();
   baseline.set_configuration_digest(dc->report.cib().configuration_digest());

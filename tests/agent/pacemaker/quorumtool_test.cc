@@ -21,6 +21,7 @@ TEST(QuorumtoolTest, Quorate) {
   EXPECT_EQ(fact.total_votes(), 3u);
   EXPECT_EQ(fact.quorum(), 2u);
   EXPECT_THAT(fact.flags(), ElementsAre("Quorate"));
+  EXPECT_EQ(fact.ring_id(), "1.12");
   EXPECT_EQ(fact.error(), "");
 }
 
