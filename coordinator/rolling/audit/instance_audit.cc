@@ -64,9 +64,14 @@ bool HasFailedAlone(const Place& place, const v1::ClusterFact& now, const AuditC
   return false;
 }
 
-bool IsOtherResourceOnAbsentNode(const Place& place, const v1::ClusterFact& now, const AuditCase& audit) {
+// A node that has returned just before the baseline starts its resources after it. One that ran a clone by then, such
+// as a spare node, was not just returning.
+bool IsOtherResourceOnReturningNode(const Place& place, const v1::ClusterFact& now, const AuditCase& audit) {
   const v1::ResourceDescription* const own = FindResource(audit.now.view, audit.expected.resource);
-  return own != nullptr && !PrimitivesOf(now, *own).contains(place.first) &&
+  const bool ran_a_clone = absl::c_any_of(audit.baseline.instances(), [&place](const v1::AuditBaseline::Place& before) {
+    return before.cloned() && before.node() == place.second;
+  });
+  return own != nullptr && !PrimitivesOf(now, *own).contains(place.first) && !ran_a_clone &&
          absl::c_linear_search(audit.expected.absent, place.second);
 }
 
@@ -98,7 +103,7 @@ void JudgeClones(const v1::ClusterFact& now, AuditCase* audit) {
     const bool is_member = FindMember(now.nodes(), place.second) != nullptr;
     if (is_member && FindMember(audit->baseline.nodes(), place.second) == nullptr) {
       audit->findings.Remark(place.second, text + ", because the node joined the cluster during the operation");
-    } else if (IsOtherResourceOnAbsentNode(place, now, *audit)) {
+    } else if (IsOtherResourceOnReturningNode(place, now, *audit)) {
       audit->findings.Remark(place.second, text + ", which does not include the node");
     } else if (by_operator.empty()) {
       audit->findings.Fail(place.second, text, "'crm_simulate -sL' shows the reason");

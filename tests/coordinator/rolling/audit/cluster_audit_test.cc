@@ -48,6 +48,24 @@ std::vector<AuditTestCase> Cases() {
       {"a_node_is_offline", [](W w) { NodeOf(w, 0)->set_online(false); },
        "failed node-states node-01: the node is offline\n"
        "failed one-partition node-02: this node does not see node node-01 online\n"},
+      {"a_returning_node_starts_another_clone",
+       [](W w) {
+         w->expected.absent = {"node-03"};
+         w->dc()->mutable_instances()->RemoveLast();
+         w->baseline.mutable_instances()->RemoveLast();
+         AddInstance(w, "cache", "cache-clone", "node-03")->set_agent("systemd:cache");
+       },
+       "remark instances node-03: an instance of cache runs on this node, but did not before the operation, which does "
+       "not include the node\n"},
+      {"a_spare_node_starts_another_clone",
+       [](W w) {
+         w->expected.absent = {"node-03"};
+         w->dc()->mutable_instances()->RemoveLast();
+         w->baseline.mutable_instances(2)->set_resource("ping");
+         AddInstance(w, "ping", "ping-clone", "node-03")->set_agent("ocf:pacemaker:ping");
+         AddInstance(w, "cache", "cache-clone", "node-03")->set_agent("systemd:cache");
+       },
+       "failed instances node-03: an instance of cache runs on this node, but did not before the operation\n"},
       {"a_node_is_unclean", [](W w) { NodeOf(w, 0)->set_unclean(true); },
        "failed node-states node-01: the node is unclean\n"},
       {"a_node_is_joining",
