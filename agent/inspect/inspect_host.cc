@@ -1,5 +1,7 @@
 #include "agent/inspect/inspect_host.h"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <filesystem>
@@ -111,12 +113,13 @@ std::set<std::filesystem::path> DeployedStaticDirectories(const JettyFacts& jett
 MarkedUnit UnitToMark(const UnitState& unit, const std::set<std::filesystem::path>& static_directories,
                       v1::ResourceInspection* inspection) {
   MarkedUnit marked{&unit, inspection};
-  for (const v1::PathFact& fact : inspection->paths()) {
+  for (v1::PathFact& fact : *inspection->mutable_paths()) {
     // Resolving a path whose file server has not answered would block.
     if (!fact.error().empty()) continue;
     std::error_code ignored;
     if (static_directories.contains(std::filesystem::canonical(fact.path(), ignored))) {
       marked.exempt_paths.insert(fact.path());
+      fact.set_exempt_from_marker(true);
     }
   }
   return marked;
@@ -125,6 +128,13 @@ MarkedUnit UnitToMark(const UnitState& unit, const std::set<std::filesystem::pat
 std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
   std::error_code ignored;
   std::vector<WantedPath> folders;
+  for (const std::string& target : resource.asked->targets()) {
+    // A switch writes into a directory, and replaces a file or a link within its parent.
+    if (std::filesystem::is_directory(target, ignored)) folders.push_back({target});
+    if (!std::filesystem::is_directory(std::filesystem::symlink_status(target, ignored))) {
+      folders.push_back({std::filesystem::path(target).parent_path().string()});
+    }
+  }
   for (const std::string& path : resource.archives) {
     const bool is_folder = std::filesystem::is_directory(path, ignored);
     folders.push_back({is_folder ? path : std::filesystem::path(path).parent_path().string()});
@@ -141,15 +151,44 @@ std::vector<WantedPath> ReleaseFolders(const Resource& resource) {
   return folders;
 }
 
+dev_t DeviceOf(const std::filesystem::path& path) {
+  struct stat about = {};
+  return stat(path.c_str(), &about) == 0 ? about.st_dev : 0;
+}
+
+// No marker covers a static directory that a link or a mount puts elsewhere, so `releases` has to show its mount. It
+// has the links' destinations already. One that the description names under another path is left to the description.
+void ListStaticDirectories(const std::set<std::filesystem::path>& directories, Resource* resource) {
+  std::vector<WantedPath> mounted;
+  for (const std::filesystem::path& directory : directories) {
+    if (DeviceOf(directory) != DeviceOf(directory.parent_path())) mounted.push_back({directory.string()});
+  }
+  auto& releases = *resource->releases.mutable_paths();
+  if (!mounted.empty()) {
+    for (v1::PathFact& path : InspectPaths(mounted, resource->on_host)) {
+      const auto is_same = [&path](const v1::PathFact& other) { return other.path() == path.path(); };
+      if (std::none_of(releases.begin(), releases.end(), is_same)) *releases.Add() = std::move(path);
+    }
+  }
+  std::error_code ignored;
+  for (const v1::PathFact& described : resource->inspection.paths()) {
+    if (!described.error().empty()) continue;
+    const std::filesystem::path real = std::filesystem::canonical(described.path(), ignored);
+    if (real == described.path() || !directories.contains(real)) continue;
+    const auto is_real = [&real](const v1::PathFact& path) { return path.path() == real; };
+    releases.erase(std::remove_if(releases.begin(), releases.end(), is_real), releases.end());
+  }
+}
+
 std::vector<StoreAddress> Stores(const v1::InspectedResource& asked, const JettyFacts& jetty) {
   if (asked.store_address().empty()) return jetty.stores;
   return {ParseHostPort(asked.store_address(), jetty.sessions.store(), 0)};
 }
 
-Resource Begin(const v1::InspectedResource& asked) {
+Resource Begin(const MarkerOptions& options, const v1::InspectedResource& asked) {
   Resource resource;
   resource.asked = &asked;
-  resource.unit = WithJavaProcess(ReadUnit(asked.unit()));
+  resource.unit = WithJavaProcess(ReadUnitOn(options.open_bus, asked.unit()));
   resource.jetty = ReadJetty(resource.unit);
   resource.archives = Together(resource.jetty.archive_roots, asked.archives());
   if (const FileRights rights(resource.jetty.user); rights.status().ok()) {
@@ -307,7 +346,7 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
       std::async(std::launch::async, [] { return ReadClusterDetails(absl::Seconds(2)); });
 
   std::vector<Resource> resources;
-  for (const v1::InspectedResource& resource : asked.resources()) resources.push_back(Begin(resource));
+  for (const v1::InspectedResource& resource : asked.resources()) resources.push_back(Begin(options, resource));
   std::vector<std::future<std::vector<v1::StoreFact>>> stores;
   for (const Resource& resource : resources) {
     stores.push_back(std::async(
@@ -317,6 +356,7 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
     std::vector<MarkedUnit> units;
     for (Resource& resource : resources) {
       const std::set<std::filesystem::path> static_directories = DeployedStaticDirectories(resource.jetty);
+      ListStaticDirectories(static_directories, &resource);
       units.push_back(UnitToMark(resource.unit, static_directories, &resource.inspection));
       units.push_back(UnitToMark(resource.on_host, static_directories, &resource.releases));
     }
@@ -332,6 +372,7 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
   if (!kept.ok()) problems.push_back(std::string(kept.message()));
   for (std::size_t i = 0; i < resources.size(); ++i) {
     for (v1::StoreFact& store : stores[i].get()) *resources[i].inspection.add_stores() = std::move(store);
+    *resources[i].inspection.mutable_release_directories() = resources[i].releases.paths();
     *inspection.add_resources() = std::move(resources[i].inspection);
   }
 

@@ -106,6 +106,7 @@ void Mark(const MarkedUnit& unit, const std::string& marker, const std::string& 
   const std::vector<v1::MarkerSighting> sightings = Carry(job);
   for (std::size_t i = 0; i < facts.size(); ++i) {
     facts[i]->set_marked(sightings[i].seen() == v1::ANSWER_YES);
+    facts[i]->set_marked_in_web_inf(facts[i]->marked() && sightings[i].covers_web_inf());
     if (facts[i]->marked()) continue;
     const std::string& before = facts[i]->writable_error();
     facts[i]->set_writable_error(absl::StrCat(before, before.empty() ? "" : "; ", sightings[i].error()));
@@ -198,6 +199,7 @@ std::vector<v1::MarkerSighting> LookForMarkers(const MarkerOptions& options, con
     }
     for (v1::MarkerSighting& sighting : found) {
       sighting.set_resource(resource.resource());
+      sighting.set_covers_web_inf(true);
       sightings.push_back(std::move(sighting));
     }
   }

@@ -140,6 +140,7 @@ class PathProbe {
     sighting.set_path(path_);
     sighting.set_marker(marker);
     const std::string directory = MarkerDirectory();
+    sighting.set_covers_web_inf(directory != path_);
     const absl::StatusOr<GuardedDirectory> guarded = OpenGuardedDirectory(directory);
     int error = guarded.ok() ? MakeMarker(guarded->fd.get(), marker, content) : EACCES;
     if (error != 0 && error != EEXIST) {
@@ -149,7 +150,10 @@ class PathProbe {
       }
       error = MakeMarker(UniqueFd(OpenPath(directory)).get(), marker, content);
     }
-    if (error == EEXIST) return Look(marker);
+    if (error == EEXIST) {
+      sighting.MergeFrom(Look(marker));
+      return sighting;
+    }
     if (error == 0) {
       sighting.set_seen(v1::ANSWER_YES);
     } else {

@@ -103,6 +103,7 @@ class MarkersTest : public testing::Test {
     std::vector<std::string> seen;
     for (const v1::MarkerSighting& sighting : LookForMarkers(options_, asked)) {
       EXPECT_EQ(sighting.resource(), "shop");
+      EXPECT_TRUE(sighting.covers_web_inf());
       const std::string name = std::filesystem::path(sighting.path()).filename().string();
       seen.push_back(name + " " + sighting.marker().substr(18) + " " +
                      (sighting.seen() == v1::ANSWER_UNSPECIFIED ? sighting.error() : Answer_Name(sighting.seen())));
@@ -158,7 +159,9 @@ TEST_F(MarkersTest, LeaveTheTopDirectoryOfAWebApplicationUnchanged) {
   const std::string shop = directory_ / "shop";
   std::filesystem::last_write_time(shop, std::filesystem::last_write_time(shop) - std::chrono::hours(1));
   const auto before = std::filesystem::last_write_time(shop);
-  ASSERT_TRUE(Place({shop}).ok());
+  ASSERT_TRUE(Place({shop, Directory("data")}).ok());
+  EXPECT_TRUE(inspection_.paths(0).marked_in_web_inf());
+  EXPECT_FALSE(inspection_.paths(1).marked_in_web_inf());
   EXPECT_THAT(Look({shop}, {kMarker}), ElementsAre("shop node1-1 ANSWER_YES"));
   ASSERT_TRUE(RemoveMarkers(options_, kMarker).ok());
   EXPECT_TRUE(std::filesystem::is_empty(shop + "/WEB-INF"));
