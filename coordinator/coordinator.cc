@@ -540,7 +540,7 @@ class Parts final : public Coordinator {
        .on_return = [this](const std::string& cluster, const std::string& node,
                            const v1::MaintenanceFact& task) { notices_.Tell(NoticeOfReturn(cluster, node, task)); }}};
   CheckDesk checks_{desk_, agents_, {.traffic = LookAtTraffic, .judge = EvaluateChecks, .overall = OverallOf}};
-  OwnDirectories directories_{registry_, checks_};
+  OwnDirectories directories_{registry_, checks_, clock_};
   DryRunDesk dry_runs_{desk_, agents_, claims_};
   BackupDesk backups_{core_,  journal_.database(),      notes_, absl::StrCat(settings_.state, "/journal.backup"),
                       clock_, PathSettingsOf(settings_)};

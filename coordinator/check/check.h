@@ -113,10 +113,13 @@ const v1::ClusterFact* DcCluster(const CheckInput& input);
 const v1::CibFact* DcCib(const CheckInput& input);
 // The host's report since the check began, as far as `fresh` says; null: its agent is not connected or did not answer.
 const HostView* FreshHost(const CheckInput& input, const std::string& host, absl::Time Freshness::*fresh);
-// Null: it was not inspected; WhyNotInspected says why.
+// Null: it was not inspected, or the resource's unit could not be read; WhyNotInspected says why.
 const v1::Inspection* InspectionOf(const CheckInput& input, const std::string& node);
 const v1::ResourceInspection* InspectionOf(const CheckInput& input, const std::string& node,
                                            const v1::ResourceDescription& resource);
+// Also returns null if the node could not read `detail`, which its inspection's error then names.
+enum class ClusterDetail { kFailCounts, kConstraints };
+const v1::Inspection* InspectionWith(const CheckInput& input, const std::string& node, ClusterDetail detail);
 std::string WhyNotInspected(const CheckInput& input, const std::string& node);
 using SettingFacts = google::protobuf::RepeatedPtrField<v1::SettingFact>;
 // nullopt: not known.

@@ -236,7 +236,7 @@ Verdict Failures(const CheckInput& input) {
     verdict.evidence.emplace_back(failure.node(), absl::StrCat(failure.resource(), " ", failure.operation(), ": ",
                                                                failure.status(), " ", failure.exit_reason()));
   }
-  const v1::Inspection* const dc = InspectionOf(input, cluster->dc());
+  const v1::Inspection* const dc = InspectionWith(input, cluster->dc(), ClusterDetail::kFailCounts);
   if (dc != nullptr) {
     for (const v1::FailCountFact& count : dc->fail_counts()) {
       hosts.insert(count.node());

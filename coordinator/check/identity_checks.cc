@@ -344,6 +344,10 @@ Verdict Attested(const CheckInput& input, const v1::ResourceDescription& resourc
       continue;
     }
     for (const v1::TreeFact& tree : inspected->archives()) {
+      if (!tree.error().empty()) {
+        verdict.evidence.emplace_back(node, tree.error());
+        if (verdict.passed == v1::ANSWER_YES) verdict.passed = v1::ANSWER_UNSPECIFIED;
+      }
       if (!tree.has_newest() || FromProto(tree.newest()) < end) continue;
       verdict.passed = v1::ANSWER_NO;
       verdict.summary =

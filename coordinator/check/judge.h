@@ -34,6 +34,10 @@ v1::Answer OverallOf(const std::vector<v1::Finding>& findings);
 std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescription& resource,
                             const std::vector<std::string>& targets);
 
+// Says in one line why SharedDirectory may have missed such a directory. Returns "" if it cannot have.
+std::string WhySharingIsUnknown(const CheckInput& input, const v1::ResourceDescription& resource,
+                                const std::vector<std::string>& targets);
+
 // Those whose archive is not the one that the last rollout left there.
 std::vector<std::string> NodesWithReplacedRelease(const CheckInput& input, const v1::ResourceDescription& resource);
 

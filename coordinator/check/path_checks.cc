@@ -11,31 +11,12 @@
 #include "absl/strings/str_join.h"
 #include "coordinator/check/check.h"
 #include "coordinator/check/input.h"
+#include "coordinator/check/sharing.h"
 
 namespace jettyfleet {
 namespace {
 
 constexpr uint32_t kLeastFreePercent = 5;  // where the description says none
-
-// File systems that other hosts see as well.
-bool IsShared(const std::string& fs_type) {
-  static const auto* const types = new std::set<std::string>{
-      "nfs",   "nfs4",   "cifs",  "smb3", "smbfs", "ceph",  "lustre", "gfs2",  "ocfs2",  "9p",
-      "afs",   "beegfs", "gpfs",  "orangefs",      "pvfs2", "virtiofs", "vboxsf", "fuse.glusterfs",
-      "fuse.ceph", "fuse.sshfs", "fuse.s3fs", "fuse.juicefs"};
-  return types->contains(fs_type);
-}
-
-// Gone after a reboot, or with the container.
-bool IsVolatile(const std::string& fs_type) {
-  return fs_type == "tmpfs" || fs_type == "ramfs" || fs_type == "overlay" || fs_type == "aufs";
-}
-
-// A file system that is neither known to be local nor known to be shared, such as most FUSE types, may be either.
-bool IsLocal(const std::string& fs_type) {
-  static const auto* const types = new std::set<std::string>{"ext2", "ext3", "ext4", "xfs", "btrfs", "zfs", "f2fs"};
-  return types->contains(fs_type) || IsVolatile(fs_type);
-}
 
 bool IsShareable(const v1::ResourceDescription& resource, const std::string& path) {
   return IsListed(resource.paths().shared(), path);
@@ -84,83 +65,53 @@ Verdict LocalType(const CheckInput& input, const v1::ResourceDescription& resour
   return OnEachPath(
       input, resource,
       [&](const std::string&, const v1::PathFact& path) {
-        if (!IsShared(path.fs_type()) || IsShareable(resource, path.path())) return Good("");
+        if (!IsNetworkFileSystem(path.fs_type()) || IsShareable(resource, path.path())) return Good("");
         return Bad(absl::StrCat(path.fs_type(), " of ", path.mount_source()));
       },
       "all paths are on local file systems", "paths are on a network file system");
 }
 
-std::string OwnerOf(const CheckInput& input, const std::string& marker) {
-  for (const auto& [node, host] : input.view.nodes) {
-    const std::size_t place = std::distance(input.view.nodes.begin(), input.view.nodes.find(node));
-    if (absl::EndsWith(marker, MarkerEnd(place, node))) return node;
-  }
-  return marker;
-}
-
-struct Sightings {
-  std::map<std::string, std::set<std::string>> owners;  // by path: whose markers are seen there
-  std::map<std::string, std::string> problems;          // by path
-};
-
-// What the node saw of the others' markers; an error: why that is not known.
-absl::StatusOr<Sightings> SightingsAt(const CheckInput& input, const std::string& node,
-                                      const v1::ResourceDescription& resource) {
-  const auto look = input.hosts.find(node);
-  if (look == input.hosts.end()) return absl::UnavailableError("no agent is connected");
-  if (!look->second.sightings.ok()) return look->second.sightings.status();
-  Sightings sightings;
-  for (const v1::MarkerSighting& sighting : *look->second.sightings) {
-    if (sighting.resource() != resource.name()) continue;
-    if (sighting.seen() == v1::ANSWER_YES) {
-      sightings.owners[sighting.path()].insert(OwnerOf(input, sighting.marker()));
-    } else if (sighting.seen() != v1::ANSWER_NO) {
-      sightings.problems[sighting.path()] = sighting.error();
-    }
-  }
-  return sightings;
-}
-
-constexpr char kWhyExempt[] = "not tested, because a marker file would make Jetty deploy the directory again";
-
-// An agent that fails to create a marker says why. Without such an error, it has left the marker out on purpose.
-bool IsExemptFromMarkers(const v1::PathFact& path) {
-  return !path.marked() && path.writable() == v1::ANSWER_YES && path.error().empty() && path.writable_error().empty();
-}
-
-// Returns the node's paths that are exempt from markers, each with the type of its file system.
-std::map<std::string, std::string> ExemptPaths(const CheckInput& input, const std::string& node,
-                                               const v1::ResourceDescription& resource) {
-  const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-  const auto is_marked = [](const v1::PathFact& path) { return path.marked(); };
-  // If a node could not begin to create markers, none of its paths has an error either.
-  if (inspected == nullptr || absl::c_none_of(inspected->paths(), is_marked)) return {};
-  std::map<std::string, std::string> exempt;
-  for (const v1::PathFact& path : inspected->paths()) {
-    if (IsExemptFromMarkers(path)) exempt[path.path()] = path.fs_type();
-  }
-  return exempt;
-}
-
-std::set<std::string> ExemptPathsOfAllNodes(const CheckInput& input, const v1::ResourceDescription& resource) {
-  std::set<std::string> paths;
-  for (const std::string& node : NodesOf(input)) {
-    for (const auto& [path, fs_type] : ExemptPaths(input, node, resource)) paths.insert(path);
-  }
+std::vector<const v1::PathFact*> ExemptPaths(const v1::ResourceInspection& inspected) {
+  std::vector<const v1::PathFact*> paths = DirectoriesOf(inspected);
+  std::erase_if(paths, [&inspected](const v1::PathFact* path) { return !IsExemptFromMarkers(inspected, *path); });
   return paths;
 }
 
-// Returns the end of a passed check's summary, which names the paths that the check does not cover.
-std::string ExemptPathsNote(const std::set<std::string>& paths) {
-  return paths.empty() ? "" : absl::StrCat(" (", absl::StrJoin(paths, ", "), ": ", kWhyExempt, ")");
+// Returns the end of a passed check's summary, which names the paths for which the check has weaker evidence.
+std::string NoteOnMounts(const CheckInput& input, const v1::ResourceDescription& resource, bool only_shared) {
+  std::set<std::string> paths;
+  for (const std::string& node : NodesOf(input)) {
+    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
+    if (inspected == nullptr) continue;
+    for (const v1::PathFact* const path : ExemptPaths(*inspected)) {
+      if (!only_shared || IsShareable(resource, path->path())) paths.insert(path->path());
+    }
+  }
+  if (paths.empty()) return "";
+  return absl::StrCat(" (", absl::StrJoin(paths, ", "),
+                      ": not tested with a marker file, which would make Jetty deploy it again, but by its mount)");
 }
+
+// Sorts the texts of several observations on one node.
+struct PathResults {
+  void Add(Seen seen) {
+    std::vector<std::string>& texts = seen.good == v1::ANSWER_YES ? good : seen.good == v1::ANSWER_NO ? bad : unknown;
+    if (!absl::c_linear_search(texts, seen.text)) texts.push_back(std::move(seen.text));
+  }
+
+  std::vector<std::string> good;
+  std::vector<std::string> bad;
+  std::vector<std::string> unknown;
+};
 
 // Whether the working directory is writable is known only while the application runs.
 bool HasNothingToProve(const CheckInput& input, const std::string& node, const v1::ResourceDescription& resource) {
   const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
   if (inspected == nullptr || inspected->runtime().running() != v1::ANSWER_YES) return false;
   const absl::StatusOr<Sightings> sightings = SightingsAt(input, node, resource);
-  return inspected->paths().empty() && (!sightings.ok() || sightings->owners.empty());
+  const bool has_seen_none = sightings.ok() ? sightings->owners.empty() && sightings->problems.empty()
+                                            : absl::IsFailedPrecondition(sightings.status());
+  return inspected->paths().empty() && has_seen_none;
 }
 
 Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource) {
@@ -181,67 +132,67 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
           bad.push_back(absl::StrCat(path, ": contains a marker file created by ", absl::StrJoin(owners, ", ")));
         }
         if (!bad.empty()) return Bad(absl::StrJoin(bad, "\n"));
-        std::vector<std::string> unknown;
-        for (const auto& [path, problem] : sightings->problems) unknown.push_back(absl::StrCat(path, ": ", problem));
+        PathResults results;
+        for (const auto& [path, problem] : sightings->problems) results.Add(NotSeen(absl::StrCat(path, ": ", problem)));
         // Where it left no marker of its own, others could not have seen one.
         const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
         if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-        const std::map<std::string, std::string> exempt = ExemptPaths(input, node, resource);
         for (const v1::PathFact& path : inspected->paths()) {
-          if (path.marked() || path.exists() == v1::ANSWER_NO || exempt.contains(path.path())) continue;
-          unknown.push_back(absl::StrCat(path.path(),
-                                         ": has no marker file, so a shared directory would not be detected",
-                                         path.writable_error().empty() ? "" : ": ", path.writable_error()));
+          if (path.marked() || path.exists() == v1::ANSWER_NO || IsExemptFromMarkers(*inspected, path)) continue;
+          results.Add(NotSeen(absl::StrCat(path.path(),
+                                           ": has no marker file, so a shared directory would not be detected",
+                                           path.writable_error().empty() ? "" : ": ", path.writable_error())));
         }
-        return Worst(bad, unknown, Good("contains no other node's marker"));
+        for (const v1::PathFact* const path : ExemptPaths(*inspected)) {
+          if (IsShareable(resource, path->path()) || IsMountedReadOnly(*path)) continue;
+          results.Add(CheckMountIsOwn(input, node, resource, *path));
+        }
+        return Worst(results.bad, results.unknown, Good("contains no other node's marker"));
       },
       absl::StrCat("each node has its own directories: no node can see a marker file created by another node",
-                   ExemptPathsNote(ExemptPathsOfAllNodes(input, resource))),
+                   NoteOnMounts(input, resource, /*only_shared=*/false)),
       "another node uses the same directory");
 }
 
+// Checks that `node` has seen the markers of all other nodes in `path`.
+Seen CheckHasAllMarkers(const CheckInput& input, const std::string& node, const v1::ResourceDescription& resource,
+                        const Sightings& sightings, const std::string& path) {
+  const auto owners = sightings.owners.find(path);
+  std::vector<std::string> missing = NodesOf(input);
+  const std::size_t others = missing.size() - 1;
+  std::erase_if(missing, [&](const std::string& other) {
+    return other == node || (owners != sightings.owners.end() && owners->second.contains(other));
+  });
+  if (missing.empty()) return Good(absl::StrCat(path, ": contains every other node's marker"));
+  const std::string text =
+      absl::StrCat(path, ": contains marker files from ", others - missing.size(), " of the ", others, " other nodes");
+  const auto problem = sightings.problems.find(path);
+  if (problem != sightings.problems.end()) return NotSeen(absl::StrCat(text, ": ", problem->second));
+  const auto may_lack_one = [&](const std::string& other) { return MayLackMarker(input, other, resource, path); };
+  if (!absl::c_all_of(missing, may_lack_one)) return Bad(text);
+  return NotSeen(absl::StrCat(text, ": none is known to have been created by ", absl::StrJoin(missing, ", ")));
+}
+
 Verdict SharedIsShared(const CheckInput& input, const v1::ResourceDescription& resource) {
-  const std::vector<std::string> nodes = NodesOf(input);
-  if (resource.paths().shared().empty() || nodes.size() == 1) return Passed("the description has no shared paths");
-  std::set<std::string> untested = ExemptPathsOfAllNodes(input, resource);
-  std::erase_if(untested, [&](const std::string& path) { return !IsShareable(resource, path); });
-  return OnEach(
-      nodes,
-      [&](const std::string& node) {
+  if (resource.paths().shared().empty() || NodesOf(input).size() == 1) {
+    return Passed("the description has no shared paths");
+  }
+  return OnEachInspected(
+      input, resource,
+      [&](const std::string& node, const v1::ResourceInspection& inspected) {
         const absl::StatusOr<Sightings> sightings = SightingsAt(input, node, resource);
         if (!sightings.ok()) return NotSeen(std::string(sightings.status().message()));
-        std::vector<std::string> bad;
-        std::vector<std::string> unknown;
-        std::vector<std::string> good;
-        const std::map<std::string, std::string> exempt = ExemptPaths(input, node, resource);
+        PathResults results;
         for (const std::string& path : resource.paths().shared()) {
-          if (exempt.contains(path)) {
-            const std::string& fs_type = exempt.at(path);
-            if (IsLocal(fs_type)) {
-              bad.push_back(absl::StrCat(path, ": is on ", fs_type, ", not on a network file system"));
-            } else {
-              good.push_back(absl::StrCat(path, ": is on ", fs_type));
-            }
-            continue;
-          }
-          const auto owners = sightings->owners.find(path);
-          const std::size_t seen = owners == sightings->owners.end() ? 0 : owners->second.size();
-          if (seen + 1 >= nodes.size()) {
-            good.push_back(absl::StrCat(path, ": contains every other node's marker"));
-            continue;
-          }
-          const auto problem = sightings->problems.find(path);
-          const std::string text =
-              absl::StrCat(path, ": contains marker files from ", seen, " of the ", nodes.size() - 1, " other nodes");
-          if (problem != sightings->problems.end()) {
-            unknown.push_back(absl::StrCat(text, ": ", problem->second));
-          } else {
-            bad.push_back(text);
-          }
+          const v1::PathFact* const fact = FindBy(inspected.paths(), &v1::PathFact::path, path);
+          results.Add(fact != nullptr && IsExemptFromMarkers(inspected, *fact)
+                          ? CheckMountIsShared(input, resource, *fact)
+                          : CheckHasAllMarkers(input, node, resource, *sightings, path));
         }
-        return Worst(bad, unknown, Good(absl::StrJoin(good, "\n")));
+        return Worst(results.bad, results.unknown, Good(absl::StrJoin(results.good, "\n")));
       },
-      absl::StrCat("every shared path is the same directory on all nodes", ExemptPathsNote(untested)),
+      absl::StrCat("every shared path is the same directory on all nodes",
+                   NoteOnMounts(input, resource, /*only_shared=*/true)),
       "a path under paths.shared is not shared with all other nodes");
 }
 
@@ -258,7 +209,7 @@ Verdict OwnDisk(const CheckInput& input, const v1::ResourceDescription& resource
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
     if (inspected == nullptr) continue;
     for (const v1::PathFact& path : inspected->paths()) {
-      if (path.fs_uuid().empty() || IsShared(path.fs_type())) continue;
+      if (path.fs_uuid().empty() || IsNetworkFileSystem(path.fs_type())) continue;
       by_uuid[path.fs_uuid()].insert(node);
       if (!path.disk_serial().empty()) {
         by_disk[absl::StrCat(path.disk_serial(), " ", path.fs_uuid())].push_back({node, path.path()});
@@ -268,7 +219,9 @@ Verdict OwnDisk(const CheckInput& input, const v1::ResourceDescription& resource
   return OnEachPath(
       input, resource,
       [&](const std::string& node, const v1::PathFact& path) {
-        if (path.fs_uuid().empty() || IsShared(path.fs_type()) || IsShareable(resource, path.path())) return Good("");
+        if (path.fs_uuid().empty() || IsNetworkFileSystem(path.fs_type()) || IsShareable(resource, path.path())) {
+          return Good("");
+        }
         // Copies of one image have one UUID and disks of their own.
         if (path.disk_serial().empty()) {
           return by_uuid[path.fs_uuid()].size() < 2
@@ -314,77 +267,15 @@ Verdict Lasting(const CheckInput& input, const v1::ResourceDescription& resource
   return OnEachPath(
       input, resource,
       [&](const std::string&, const v1::PathFact& path) {
-        if (!IsVolatile(path.fs_type()) || IsListed(resource.paths().volatile_(), path.path())) return Good("");
+        if (!IsVolatileFileSystem(path.fs_type()) || IsListed(resource.paths().volatile_(), path.path())) {
+          return Good("");
+        }
         return Bad(absl::StrCat("on ", path.fs_type(), " (", path.mount_point(), ")"));
       },
       "all data survives a reboot", "data will be lost at the next reboot");
 }
 
-constexpr char kDeployedToAll[] = "a release deployed to one node would be deployed to all nodes at once";
-
-// Why `path` may not be another node's as well; empty: it may.
-std::string WhyOwn(const v1::ResourceInspection& inspected, const std::string& path,
-                   const std::vector<std::string>& targets) {
-  const auto goes_there = [&path](const std::string& target) {
-    return target == path || target.substr(0, target.rfind('/')) == path;
-  };
-  if (std::any_of(targets.begin(), targets.end(), goes_there)) return kDeployedToAll;
-  if (!targets.empty() && path == absl::StrCat(inspected.runtime().jetty_base(), "/work")) {
-    return "as soon as one node unpacked a release in the shared directory, all nodes would serve it";
-  }
-  const bool has_sessions =
-      std::any_of(inspected.paths().begin(), inspected.paths().end(), [&path](const v1::PathFact& fact) {
-        return fact.path() == path && fact.source() == v1::PathFact::SOURCE_SESSION_STORE;
-      });
-  return has_sessions ? "if Jetty starts while other nodes are writing sessions to the shared directory, Jetty may "
-                        "answer 503 from then on"
-                      : "";
-}
-
-// Returns why a target that no marker has tested counts as shared, or an empty string if nothing says that it is.
-std::string WhyUnmarkedTargetIsShared(const CheckInput& input, const v1::ResourceDescription& resource,
-                                      const std::string& target) {
-  const std::vector<std::string> nodes = NodesOf(input);
-  std::map<std::pair<std::string, std::string>, std::string> node_by_mount;
-  std::set<std::string> tested_on;
-  for (const std::string& node : nodes) {
-    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-    if (inspected == nullptr) continue;
-    for (const v1::PathFact& path : inspected->paths()) {
-      if (path.path() != target) continue;
-      const absl::StatusOr<Sightings> sightings = SightingsAt(input, node, resource);
-      if (path.marked() && sightings.ok() && !sightings->problems.contains(target)) tested_on.insert(node);
-      if (path.marked() || !IsShared(path.fs_type())) continue;
-      const std::string& first =
-          node_by_mount.try_emplace({path.mount_source(), path.mount_root()}, node).first->second;
-      if (first != node) return absl::StrCat("is on ", path.mount_source(), " on both ", first, " and ", node);
-    }
-  }
-  const bool is_listed = absl::c_linear_search(resource.paths().shared(), target);
-  return is_listed && nodes.size() > 1 && tested_on.size() < nodes.size() ? "is listed under paths.shared" : "";
-}
-
 }  // namespace
-
-std::string SharedDirectory(const CheckInput& input, const v1::ResourceDescription& resource,
-                            const std::vector<std::string>& targets) {
-  for (const std::string& node : NodesOf(input)) {
-    const absl::StatusOr<Sightings> sightings = SightingsAt(input, node, resource);
-    const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-    if (!sightings.ok() || inspected == nullptr) continue;
-    for (const auto& [path, owners] : sightings->owners) {
-      const std::string why = WhyOwn(*inspected, path, targets);
-      if (why.empty()) continue;
-      return absl::StrCat(path, " is shared by ", node, ", ", absl::StrJoin(owners, ", "),
-                          "; give each node its own directory: ", why);
-    }
-  }
-  for (const std::string& target : targets) {
-    const std::string why = WhyUnmarkedTargetIsShared(input, resource, target);
-    if (!why.empty()) return absl::StrCat(target, " ", why, "; give each node its own directory: ", kDeployedToAll);
-  }
-  return "";
-}
 
 std::vector<Check> PathChecks() {
   return {

@@ -203,7 +203,7 @@ Verdict NotPinned(const CheckInput& input, const v1::ResourceDescription&, const
     verdict.evidence.emplace_back(location.node(), absl::StrCat(location.id(), ", score ",
                                                                 location.has_rule() ? "by a rule" : location.score()));
   }
-  const v1::Inspection* const dc = InspectionOf(input, DcCluster(input)->dc());
+  const v1::Inspection* const dc = InspectionWith(input, DcCluster(input)->dc(), ClusterDetail::kConstraints);
   if (dc != nullptr) {
     for (const v1::ConstraintFact& constraint : dc->constraints()) {
       if (std::none_of(constraint.resources().begin(), constraint.resources().end(), is_ours)) continue;
@@ -302,7 +302,7 @@ Verdict Interleaved(const CheckInput& input, const v1::ResourceDescription& reso
   if (cib == nullptr || cluster == nullptr) return Unknown("no current data from the DC");
   const v1::PrimitiveFact* const found = FindResource(resource, *cib);
   if (found == nullptr || found->clone().empty()) return Unknown("the resource does not exist or is not cloned");
-  const v1::Inspection* const dc = InspectionOf(input, cluster->dc());
+  const v1::Inspection* const dc = InspectionWith(input, cluster->dc(), ClusterDetail::kConstraints);
   if (dc == nullptr) return Unknown(absl::StrCat("orders: ", WhyNotInspected(input, cluster->dc())));
   const std::map<std::string, std::string> clones = ClonesByName(*cib);
   const std::vector<Order> orders = OrdersOf(*dc, clones);

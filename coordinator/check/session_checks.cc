@@ -159,12 +159,14 @@ Verdict FileStore(const CheckInput& input, const v1::ResourceDescription& resour
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
   if (Alone(input)) return Passed("the cluster has only one node");
   const std::string shared = SharedDirectory(input, resource, {});
+  const std::string unknown = WhySharingIsUnknown(input, resource, {});
   return OnEachJetty(
       input, resource,
       [&](const v1::SessionConfigurationFact& sessions) {
         if (sessions.store() != "file") return Good(Words(sessions));
         if (!shared.empty()) return Bad(shared);
-        return NoAffinity(resource) ? Bad("store file, without affinity") : Good("store file, with affinity");
+        if (NoAffinity(resource)) return Bad("store file, without affinity");
+        return unknown.empty() ? Good("store file, with affinity") : NotSeen(unknown);
       },
       "no node depends on session files of other nodes",
       "nodes do not see each other's sessions, because Jetty reads the session files only at startup");

@@ -33,7 +33,6 @@ Verdict OnEachUnit(const CheckInput& input, const v1::ResourceDescription& resou
   const auto on = [&](const std::string& node) {
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
     if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
-    if (!inspected->unit().error().empty()) return NotSeen(inspected->unit().error());
     return look(inspected->unit());
   };
   return OnEach(nodes, on, when_good, when_bad);
@@ -112,7 +111,7 @@ Verdict Identical(const CheckInput& input, const v1::ResourceDescription& resour
   bool files_are_current = true;
   for (const std::string& node : NodesOf(input)) {
     const v1::ResourceInspection* const inspected = InspectionOf(input, node, resource);
-    if (inspected == nullptr || !inspected->unit().error().empty()) {
+    if (inspected == nullptr) {
       unknown.push_back(node);
       continue;
     }

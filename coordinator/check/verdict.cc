@@ -159,7 +159,15 @@ const v1::ResourceInspection* InspectionOf(const CheckInput& input, const std::s
                                            const v1::ResourceDescription& resource) {
   const v1::Inspection* const inspection = InspectionOf(input, node);
   if (inspection == nullptr) return nullptr;
-  return FindBy(inspection->resources(), &v1::ResourceInspection::resource, resource.name());
+  const auto* const inspected = FindBy(inspection->resources(), &v1::ResourceInspection::resource, resource.name());
+  // The agent finds the directories, archives and settings through the unit, so without it they would seem absent.
+  return inspected != nullptr && inspected->unit().error().empty() ? inspected : nullptr;
+}
+
+const v1::Inspection* InspectionWith(const CheckInput& input, const std::string& node, ClusterDetail detail) {
+  const v1::Inspection* const inspection = InspectionOf(input, node);
+  const char* const name = detail == ClusterDetail::kFailCounts ? "fail counts: " : "constraints: ";
+  return inspection == nullptr || absl::StrContains(inspection->error(), name) ? nullptr : inspection;
 }
 
 std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
@@ -167,6 +175,9 @@ std::string WhyNotInspected(const CheckInput& input, const std::string& node) {
   if (found == input.hosts.end()) return "no agent is connected";
   const absl::StatusOr<v1::Inspection>& inspection = found->second.inspection;
   if (!inspection.ok()) return std::string(inspection.status().message());
+  for (const v1::ResourceInspection& resource : inspection->resources()) {
+    if (!resource.unit().error().empty()) return resource.unit().error();
+  }
   return inspection->error().empty() ? "the agent's report lacks the data for this check" : inspection->error();
 }
 

@@ -169,6 +169,7 @@ class FleetService final : public DeskService<v1::FleetService> {
         desks_.directories.Prove(response->spec(), [=](const OwnDirectories::Proof& proof) {
           for (v1::PlannedVisit& visit : *response->mutable_visits()) {
             if (!proof.problem.empty()) visit.add_gate(proof.problem);
+            if (!proof.unknown.empty()) visit.add_gate(proof.unknown);
           }
           call.finish(absl::OkStatus());
         });
@@ -188,6 +189,7 @@ class FleetService final : public DeskService<v1::FleetService> {
             desks_.directories.Prove(response->spec(), [=](const OwnDirectories::Proof& proof) {
               for (v1::PlannedVisit& visit : *response->mutable_visits()) {
                 visit.set_replaced(std::count(proof.replaced.begin(), proof.replaced.end(), visit.node()) > 0);
+                if (!proof.unknown.empty()) visit.add_gate(proof.unknown);
               }
               call.finish(proof.problem.empty() ? absl::OkStatus() : absl::FailedPreconditionError(proof.problem));
             });

@@ -102,8 +102,9 @@ If one of these is missing, the checks that need it report unknown.
   while it lists them. They get a marker only if they are on a network file system or a bind mount, or if `paths`
   or the unit names them.
 - **Exploded applications.** Jetty deploys a directory in `webapps` again when its entries change, so the marker goes
-  into its `WEB-INF`. A directory without `WEB-INF` gets no marker. If `paths` names it, the type of its file system
-  decides whether it counts as shared. Otherwise a share at just that directory is not detected.
+  into its `WEB-INF`. A directory without `WEB-INF` gets no marker. Its mount decides instead: it counts as shared
+  if two nodes have the same directory of one file server. The result is unknown on a type of file system that may be
+  local or shared, such as most FUSE types.
 - **Requests.** Through each load balancer, four clients with their own cookies send four requests each.
 - **Files.** Jetty's files are read with the permissions of Jetty's user. They are read as root only if no other user
   can replace them. An unchanged file is read again every four to seven days. A check takes at most ten seconds. Files

@@ -123,6 +123,9 @@ void StandInAgents::Act(Agent* agent, const v1::Action& action) {
     SetServer(agent, action);
     result.set_until_checked(action.set_lb_server().until_checked());
   }
+  for (const v1::InspectedResource& resource : action.inspect().resources()) {
+    result.mutable_inspection()->add_resources()->set_resource(resource.resource());
+  }
   // One CIB for all of them.
   for (Agent& node : agents_) {
     if (!node.report.has_cib()) continue;

@@ -7,6 +7,7 @@
 
 #include "absl/status/status.h"
 #include "absl/strings/str_cat.h"
+#include "common/log.h"
 #include "common/proto_time.h"
 #include "common/random.h"
 #include "coordinator/check/judge.h"
@@ -27,6 +28,7 @@ constexpr absl::Duration kCheckTick = absl::Milliseconds(100);
 // No further trial of a remedy begins once trials have taken this long. A trial runs pcs and takes seconds on a busy
 // DC. The last one may take kRemedyTrialTimeout more, and the client waits two minutes for the check.
 constexpr absl::Duration kTimeForTrials = absl::Seconds(45);
+constexpr absl::Duration kPauseBetweenSharingTests = absl::Seconds(3);
 constexpr char kIdPrefix[] = "c";
 
 constexpr std::size_t kMarkerDigits = 14;  // as MarkerName asks for
@@ -226,7 +228,8 @@ bool CheckDesk::StartTrial(const std::string& name, const v1::Remedy& remedy, Ru
 
 void OwnDirectories::Prove(const v1::DrillSpec& spec, std::function<void(Proof)> done) {
   std::vector<std::string> targets;
-  if (PolicyOf(spec).changes_release()) {
+  const Policy policy = PolicyOf(spec);
+  if (policy.changes_release()) {
     for (const v1::RolloutPart& part : PartsOf(spec.rollout())) targets.push_back(part.target());
   }
   const v1::ResourceDescription* const resource = FindResource(*registry_.Find(spec.cluster()), spec.resource());
@@ -234,21 +237,37 @@ void OwnDirectories::Prove(const v1::DrillSpec& spec, std::function<void(Proof)>
   const bool may_keep_files =
       store == v1::SessionsDescription::STORE_FILE || store == v1::SessionsDescription::STORE_UNSPECIFIED;
   if (targets.empty() && !may_keep_files) return done({});
-  checks_.LookAtDirectories(spec.cluster(), targets, [name = spec.resource(), targets, done](const CheckInput* input) {
-    const v1::ResourceDescription* const its = input == nullptr ? nullptr : FindResource(input->view, name);
-    done(its == nullptr ? Proof()
-                        : Proof{SharedDirectory(*input, *its, targets), NodesWithReplacedRelease(*input, *its)});
-  });
+  // A rollback and a catch-up install what has served before, and neither they nor `node out` can wait for a node.
+  const bool needs_proof = !policy.leaves_node_out && (targets.empty() || policy.release == Policy::Release::kNew);
+  const auto take = [name = spec.resource(), targets, needs_proof, done](const CheckInput* input) {
+    Proof proof;
+    if (input == nullptr) {
+      proof.unknown = "it is unknown whether nodes share a directory, because too many checks are waiting; try again";
+    } else if (const v1::ResourceDescription* const its = FindResource(input->view, name)) {
+      proof = {SharedDirectory(*input, *its, targets), NodesWithReplacedRelease(*input, *its),
+               WhySharingIsUnknown(*input, *its, targets)};
+    }
+    if (!needs_proof || !proof.problem.empty()) proof.unknown.clear();
+    done(std::move(proof));
+  };
+  checks_.LookAtDirectories(spec.cluster(), targets, take);
 }
 
 std::optional<std::string> OwnDirectories::Against(const Operation& operation) {
   Found& found = found_[operation.cluster];
-  if (found.operation != operation.id) {
-    found = {operation.id, std::nullopt};
-    Prove(operation.spec, [this, cluster = operation.cluster, id = operation.id](Proof proof) {
-      if (found_[cluster].operation == id) found_[cluster].problem = std::move(proof.problem);
-    });
-  }
+  if (found.operation != operation.id) found = {operation.id, std::nullopt};
+  if (clock_.WallNow() < found.next_test_at) return found.problem;
+  found.next_test_at = absl::InfiniteFuture();
+  Prove(operation.spec, [this, cluster = operation.cluster, id = operation.id](Proof proof) {
+    Found& latest = found_[cluster];
+    if (latest.operation != id) return;
+    if (proof.unknown.empty()) {
+      latest.problem = std::move(proof.problem);
+      return;
+    }
+    LogWarning(absl::StrCat("operation ", id, ": ", proof.unknown));
+    latest.next_test_at = clock_.WallNow() + kPauseBetweenSharingTests;
+  });
   return found.problem;
 }
 

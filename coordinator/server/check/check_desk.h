@@ -110,27 +110,33 @@ class CheckDesk : public Desk {
 // Core thread only; owned by the Coordinator.
 class OwnDirectories {
  public:
-  // Both are borrowed and outlive it.
-  OwnDirectories(Registry& registry, CheckDesk& checks) : registry_(registry), checks_(checks) {}
+  // All three are borrowed and outlive it.
+  OwnDirectories(Registry& registry, CheckDesk& checks, const Clock& clock)
+      : registry_(registry), checks_(checks), clock_(clock) {}
 
   struct Proof {
     std::string problem;                // what speaks against the operation, in one line; empty: nothing that was seen
     std::vector<std::string> replaced;  // nodes on which somebody has replaced what was rolled out last
+    // This says why a shared directory may have been missed. The operation's gate waits while it is set.
+    std::string unknown = "";
   };
   // `done` is called once on the core. `spec` names a known cluster.
   void Prove(const v1::DrillSpec& spec, std::function<void(Proof)> done);
 
-  // The same for the gates of one that runs, to be asked again and again. nullopt: it is not known yet.
+  // The same for the gates of one that runs, to be asked again and again. nullopt: it is not known yet, and a
+  // test that has left it unknown is repeated.
   std::optional<std::string> Against(const Operation& operation);
 
  private:
   struct Found {
     std::string operation;
     std::optional<std::string> problem;
+    absl::Time next_test_at = absl::InfinitePast();
   };
 
   Registry& registry_;
   CheckDesk& checks_;
+  const Clock& clock_;
   std::map<std::string, Found> found_;  // by cluster
 };
 

@@ -20,8 +20,8 @@ constexpr std::size_t kMostPaths = 256;
 constexpr std::size_t kMostTexts = 32;
 
 bool Marked(const v1::ResourceInspection& resource) {
-  return std::any_of(resource.paths().begin(), resource.paths().end(),
-                     [](const v1::PathFact& path) { return path.marked(); });
+  const auto is_marked = [](const v1::PathFact& path) { return path.marked(); };
+  return absl::c_any_of(resource.paths(), is_marked) || absl::c_any_of(resource.release_directories(), is_marked);
 }
 
 bool LeftMarker(const v1::Inspection& inspection) {
@@ -39,6 +39,12 @@ constexpr absl::Duration kLongest = absl::Seconds(10);
 
 bool IsFolder(const v1::TreeFact& tree) {
   return tree.error().empty() && (tree.files().empty() || !tree.files(0).path().empty());
+}
+
+bool IsConfigurationDirectory(const v1::ClusterDescription& description, const std::string& path) {
+  return absl::c_any_of(description.resources(), [&path](const v1::ResourceDescription& resource) {
+    return absl::c_any_of(resource.configuration(), [&path](const auto& entry) { return entry.second == path; });
+  });
 }
 
 constexpr absl::Duration kDeadline = absl::Seconds(10);
@@ -77,8 +83,13 @@ v1::Inspect InspectOrder(const v1::ClusterDescription& description, bool rehash,
     std::set<std::string> paths(described.paths().local().begin(), described.paths().local().end());
     paths.insert(described.paths().shared().begin(), described.paths().shared().end());
     paths.insert(described.paths().volatile_().begin(), described.paths().volatile_().end());
-    for (const auto& [name, directory] : described.configuration()) {
-      if (absl::c_linear_search(targets, directory)) paths.insert(directory);
+    for (const std::string& target : targets) {
+      const auto is_target = [&target](const auto& entry) { return entry.second == target; };
+      if (absl::c_any_of(described.configuration(), is_target)) {
+        paths.insert(target);
+      } else if (!IsConfigurationDirectory(description, target)) {
+        resource->add_targets(target);
+      }
     }
     *resource->mutable_paths() = {paths.begin(), paths.end()};
     *resource->mutable_archives() = described.identity().archives();
@@ -108,6 +119,7 @@ v1::LookForMarkers LookOrder(const v1::ClusterDescription& description, const In
       const auto add = [&paths](const std::string& folder) {
         if (!folder.empty() && paths.size() < kMostPaths) paths.insert(folder);
       };
+      for (const v1::PathFact& path : resource.release_directories()) add(path.marked() ? path.path() : "");
       for (const v1::TreeFact& archives : resource.archives()) {
         add(IsFolder(archives) ? archives.root() : archives.root().substr(0, archives.root().rfind('/')));
       }

@@ -884,7 +884,7 @@ TEST(Checks, ADirectoryThatIsExemptFromMarkersIsJudgedByItsFileSystem) {
     EXPECT_THAT(finding_on("nfs4", id).summary(), HasSubstr("/srv/webapps/uploads: not tested"));
   }
   EXPECT_EQ(finding_on("ext4", "paths.shared").passed(), kNo) << "the share is not mounted";
-  EXPECT_EQ(finding_on("fuse.rclone", "paths.shared").passed(), kYes);
+  EXPECT_EQ(finding_on("fuse.rclone", "paths.shared").passed(), kUnknown);
   EXPECT_THAT(finding_on("nfs4", "paths.shared").DebugString(), testing::Not(HasSubstr("contains every other")));
 }
 

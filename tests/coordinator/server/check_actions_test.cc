@@ -104,6 +104,19 @@ TEST(CheckActionsTest, LooksForThemWhereReleasesGo) {
   EXPECT_THAT(order.resources(0).paths(), ElementsAre("/a", "/etc/jetty9", "/opt/other", "/srv/webapps"));
 }
 
+TEST(CheckActionsTest, ATargetThatNothingNamesIsMarkedAndLookedAt) {
+  EXPECT_THAT(InspectOrder(Description(), false, {"/opt/shop/shop.jar"}).resources(0).targets(),
+              ElementsAre("/opt/shop/shop.jar"));
+  Inspections inspections;
+  v1::PathFact* const directory = Resource(&inspections["node-01"], "jetty")->add_release_directories();
+  directory->set_path("/opt/shop");
+  directory->set_marked(true);
+  const v1::LookForMarkers order = LookOrder(Description(), inspections, {{"node-01", "m1"}}, "node-02");
+  EXPECT_THAT(order.markers(), ElementsAre("m1"));
+  ASSERT_EQ(order.resources_size(), 1);
+  EXPECT_THAT(order.resources(0).paths(), ElementsAre("/opt/shop"));
+}
+
 TEST(CheckActionsTest, FilesThatDiffer) {
   const auto add = [](v1::ResourceInspection* resource, const std::string& root,
                       const std::map<std::string, std::string>& files) {

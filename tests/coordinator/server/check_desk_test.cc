@@ -116,6 +116,7 @@ class CheckDeskTest : public testing::Test {
     if (action.has_inspect()) {
       v1::ResourceInspection* const resource = result.mutable_inspection()->add_resources();
       resource->set_resource("jetty");
+      resource->mutable_unit()->set_error(unit_error_);
       v1::PathFact* const path = resource->add_paths();
       path->set_path("/var/lib/jetty9");
       path->set_marked(true);
@@ -128,8 +129,8 @@ class CheckDeskTest : public testing::Test {
   }
 
   void Observe(const std::string& cluster, const std::string& host, const v1::Observe& observe) {
-    core_.Post([this, cluster, host, observe, at = Now()] {
-      registry_.TakeObserved({cluster, host}, observe, at, Now());
+    core_.Post([this, cluster, host, observe, at = clock_.WallNow()] {
+      registry_.TakeObserved({cluster, host}, observe, at, clock_.WallNow());
       desk_.OnChanged(cluster);
     });
   }
@@ -217,6 +218,7 @@ class CheckDeskTest : public testing::Test {
   int seconds_per_trial_ = 0;
   bool hold_inspections_ = false;
   bool rehash_ = false;
+  std::string unit_error_;
   std::vector<v1::Action> held_;
   std::vector<std::string> sent_;
   std::vector<std::string> ids_;
@@ -287,6 +289,46 @@ TEST_F(CheckDeskTest, AConfigurationDirectoryIsInspectedOnlyForADeploymentIntoIt
   });
   WaitUntilIdle();
   EXPECT_THAT(inspected, ElementsAre(IsEmpty(), ElementsAre("/etc/shop"), IsEmpty()));
+}
+
+Operation Deployment() {
+  Operation operation;
+  operation.id = "r-1";
+  operation.cluster = "blue";
+  operation.spec.set_cluster("blue");
+  operation.spec.set_resource("jetty");
+  operation.spec.set_scenario(v1::SCENARIO_ROLLOUT);
+  operation.spec.mutable_rollout()->set_target("/var/lib/jetty9/app.war");
+  operation.spec.mutable_rollout()->set_sha256(std::string(64, 'a'));
+  return operation;
+}
+
+TEST_F(CheckDeskTest, ADeploymentWaitsUntilItIsKnownWhetherNodesShareADirectory) {
+  OwnDirectories directories(registry_, desk_, clock_);
+  const auto after_next_test = [&] {
+    std::optional<std::string> problem;
+    OnCore([&] { directories.Against(Deployment()); });
+    WaitUntilIdle();
+    OnCore([&] { problem = directories.Against(Deployment()); });
+    return problem;
+  };
+  OnCore([this] { unit_error_ = "no answer"; });
+  EXPECT_EQ(after_next_test(), std::nullopt);
+  OnCore([this] { unit_error_ = ""; });
+  clock_.Skip(5);
+  EXPECT_EQ(after_next_test(), "");
+}
+
+TEST_F(CheckDeskTest, ARollbackDoesNotWaitForThat) {
+  OwnDirectories directories(registry_, desk_, clock_);
+  Operation rollback = Deployment();
+  rollback.spec.mutable_rollout()->set_rolls_back("r-0");
+  OnCore([&] {
+    unit_error_ = "no answer";
+    directories.Against(rollback);
+  });
+  WaitUntilIdle();
+  OnCore([&] { EXPECT_EQ(directories.Against(rollback), ""); });
 }
 
 TEST_F(CheckDeskTest, WhoGivesUpIsAnsweredAtOnceAndMarkersGo) {
