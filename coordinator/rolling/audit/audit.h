@@ -42,6 +42,8 @@ struct AuditExpectation {
   std::string rolled_back;
   // A rollout goes on without these nodes. They may return at any time, and start the instances of other resources.
   std::vector<std::string> absent;
+  // No node may have joined or left Corosync's membership, even briefly.
+  bool keeps_membership = false;
   // Below either of the first two, or with so much less than before, a disk is in trouble.
   uint64_t least_free_bytes = uint64_t{64} << 20;
   uint32_t least_free_percent = 1;

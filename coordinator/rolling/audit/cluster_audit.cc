@@ -86,6 +86,25 @@ const v1::ClusterFact* SeenBy(const std::string& node, AuditCase* audit) {
   return &host->report.cluster();
 }
 
+// A loss of quorum that nobody has watched leaves no other trace than a new ring id.
+void CheckMembershipWasKept(AuditCase* audit) {
+  const std::string& before = audit->baseline.ring_id();
+  if (!audit->expected.keeps_membership || before.empty()) return;
+  for (const v1::ClusterNodeFact& node : audit->baseline.nodes()) {
+    const HostView* const host = ConnectedNode(audit->now.view, node.name());
+    if (host == nullptr || host->fresh.cluster < audit->now.since) continue;
+    const std::string& now = host->report.cluster().quorum().ring_id();
+    if (now.empty()) continue;
+    if (now == before) return;
+    return audit->findings.Fail(
+        node.name(),
+        absl::StrCat("Corosync has formed a new membership (ring ", now, ", before ", before,
+                     "), so the cluster may have lost quorum meanwhile"),
+        "see 'journalctl -u corosync' on that node");
+  }
+  audit->findings.Unknown("", "no node has reported whether Corosync's membership has changed");
+}
+
 void JudgePartition(AuditCase* audit) {
   audit->findings.Begin("one-partition");
   const std::string remedy = "see 'corosync-quorumtool -s' and 'corosync-cfgtool -n' on that node";
@@ -227,6 +246,7 @@ void JudgeConstraints(AuditCase* audit) {
 void AuditCluster(AuditCase* audit) {
   JudgeStates(audit);
   JudgePartition(audit);
+  CheckMembershipWasKept(audit);
   JudgeDc(audit);
 }
 

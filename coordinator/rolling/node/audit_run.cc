@@ -99,6 +99,7 @@ AuditExpectation ExpectedChangesSinceBaseline(const NodeRun& first, const Operat
   }
   expected.rolled_back = operation.spec.rollout().rolls_back();
   expected.absent = operation.absent_nodes;
+  expected.keeps_membership = !operation.spec.has_rollout() && !operation.policy.node_may_leave_cluster();
   return expected;
 }
 

@@ -41,6 +41,14 @@ void OperatorBans(AuditWorld* world) {
   ban->set_node("node-01");
 }
 
+// Takes the baseline of a drill with the ring id `before`, and then lets every node report `now`.
+void ChangeRing(AuditWorld* world, const std::string& before, const std::string& now) {
+  world->expected.keeps_membership = true;
+  world->dc()->mutable_quorum()->set_ring_id(before);
+  world->baseline = *TakeAuditBaseline({world->view, Noon(), world->leftovers});
+  InEveryView(&world->view, [&now](v1::ClusterFact* fact) { fact->mutable_quorum()->set_ring_id(now); });
+}
+
 std::vector<AuditTestCase> Cases() {
   using W = AuditWorld*;
   return {
@@ -66,6 +74,19 @@ std::vector<AuditTestCase> Cases() {
          AddInstance(w, "cache", "cache-clone", "node-03")->set_agent("systemd:cache");
        },
        "failed instances node-03: an instance of cache runs on this node, but did not before the operation\n"},
+      {"the_membership_was_kept", [](W w) { ChangeRing(w, "1.5", "1.5"); }, ""},
+      {"the_membership_has_changed_unwatched", [](W w) { ChangeRing(w, "1.5", "1.d"); },
+       "failed one-partition node-01: Corosync has formed a new membership (ring 1.d, before 1.5), so the cluster may "
+       "have lost quorum meanwhile\n"},
+      {"the_membership_is_unknown", [](W w) { ChangeRing(w, "1.5", ""); },
+       "unknown one-partition no node has reported whether Corosync's membership has changed\n"},
+      {"an_older_agent_has_reported_no_membership", [](W w) { ChangeRing(w, "", "1.d"); }, ""},
+      {"a_node_may_leave_the_membership",
+       [](W w) {
+         ChangeRing(w, "1.5", "1.d");
+         w->expected.keeps_membership = false;
+       },
+       ""},
       {"a_node_is_unclean", [](W w) { NodeOf(w, 0)->set_unclean(true); },
        "failed node-states node-01: the node is unclean\n"},
       {"a_node_is_joining",
