@@ -139,9 +139,9 @@ Verdict Proven(const CheckInput& input, const v1::ResourceDescription& resource)
         if (inspected == nullptr) return NotSeen(WhyNotInspected(input, node));
         for (const v1::PathFact& path : inspected->paths()) {
           if (path.marked() || path.exists() == v1::ANSWER_NO || IsExemptFromMarkers(*inspected, path)) continue;
-          results.Add(NotSeen(absl::StrCat(path.path(),
-                                           ": has no marker file, so a shared directory would not be detected",
-                                           path.writable_error().empty() ? "" : ": ", path.writable_error())));
+          results.Add(
+              NotSeen(absl::StrCat(path.path(), ": has no marker file, so a shared directory would not be detected",
+                                   path.writable_error().empty() ? "" : ": ", path.writable_error())));
         }
         for (const v1::PathFact* const path : ExemptPaths(*inspected)) {
           if (IsShareable(resource, path->path()) || IsMountedReadOnly(*path)) continue;

@@ -35,11 +35,8 @@ Clearance MayHaveClients(const NodeEvidence& evidence) {
   if (!evidence.test.has_value()) return PassedIfHealthy(evidence);
   const SmokeAttempt* const last = evidence.attempts.empty() ? nullptr : &evidence.attempts.back();
   const bool is_implicit = evidence.test->is_implicit;
-  // An agent also refuses a request that has reached it too late, so one refusal does not show that it cannot test.
-  const bool is_rejected = last != nullptr && WasRejected(last->result) &&
-                           (last->result.outcome() == v1::ActionResult::OUTCOME_UNIMPLEMENTED ||
-                            std::ssize(evidence.attempts) >= kForwardAttempts);
-  const bool is_unusable = evidence.trial == TrialResult::kDoesNotWork || is_rejected;
+  const bool is_unusable =
+      evidence.trial == TrialResult::kDoesNotWork || (last != nullptr && WasRejected(last->result));
   if (is_implicit && is_unusable) return PassedIfHealthy(evidence);
 
   if (last != nullptr && last->ended_at == absl::InfiniteFuture()) return Lacking(Clearance::Missing::kAnswer);

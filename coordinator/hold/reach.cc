@@ -80,7 +80,8 @@ void Reach::Issue(const std::string& host, const std::string& node, const std::s
   const bool may_be_slow = known != view.nodes.end() && IsByClusterTools(action);
   *action.mutable_timeout() =
       ToProto(may_be_slow ? timeout * PatienceWith(known->second, book.change_timeout) : timeout);
-  if (!undo) *action.mutable_not_after() = ToProto(now + kActWindow);
+  // A smoke test that arrives late does no harm, and its refusal would look as if the node could not run it at all.
+  if (!undo && !action.has_run_smoke_test()) *action.mutable_not_after() = ToProto(now + kActWindow);
   v1::ActionIssued* issued = Record(!book.why.empty() ? book.why : undo ? "undo" : "act").mutable_action_issued();
   issued->set_host(host);
   issued->set_node(node);

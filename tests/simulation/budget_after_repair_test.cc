@@ -25,6 +25,7 @@ Decision DecideWithFailuresInBake(const Operation& operation, const ClusterView&
 std::vector<v1::OperationEnded> RunRollout(SimSetup setup) {
   setup.scenario = v1::SCENARIO_ROLLOUT;
   SimWorld world(setup);
+  world.change_watch().NoteFakedFailure();
   world.spec().mutable_rollout()->mutable_bake()->set_seconds(10);
   world.spec().mutable_budget()->set_failed_requests(0);
   world.Run();

@@ -28,6 +28,8 @@ class ChangeWatch {
   void OnSmokeTestPassed(const std::string& node, bool is_trial);
   // Call this after every change of the cluster or of a load balancer.
   void OnSiteChanged();
+  // A test has faked the failure of a changed node in the engine's input, so the site does not show it.
+  void NoteFakedFailure() { has_evidence_ = true; }
   // A person has vouched for the node, with `node back --force`.
   void NoteForced(const std::string& node);
 

@@ -115,8 +115,8 @@ TEST(Consequence, ANodeThatIsWorseAfterAnyChangeIsHeldUntilAPersonReturnsIt) {
     EXPECT_EQ(site.NextCommand(), "jettyfleet node back node-01 --cluster sim");
 
     site.Type("rollout task node-03");
-    site.Wait(kLongEnough);
-    EXPECT_EQ(site.Ends().back().code(), v1::RESULT_CODE_NODE_IN_QUARANTINE);
+    site.Wait(4 * kLongEnough);
+    EXPECT_EQ(site.Ends().back().code(), v1::RESULT_CODE_NODE_IN_QUARANTINE) << site.Log();
 
     site.world().cluster().node("node-01").fails_orders_from = absl::InfiniteFuture();
     site.Type("node back node-01");

@@ -48,6 +48,7 @@ OperationRunner::Decider FailingTests(const std::string& part) {
 // Makes a request of the test traffic fail once the first node is finished.
 OperationRunner::Decider FailingClientsAfterFirstNode() {
   return WithInput([](const Operation& operation, OperationInput* input) {
+    if (operation.policy.release == Policy::Release::kPrevious) return;
     if (operation.visits.empty() || !operation.visits.front().ended || input->traffic.real_traffic.empty()) return;
     input->traffic.real_traffic[0].set_verdict(v1::RealTrafficReport::VERDICT_WORSE);
     input->traffic.real_traffic[0].set_code(v1::RESULT_CODE_BUDGET_EXCEEDED);
@@ -98,6 +99,7 @@ TEST(SmokeTrial, OneFailingNodeStopsAPatchNightButNotADeployment) {
 
 TEST(SmokeTrial, AnImplicitTestThatDoesNotWorkIsLeftOutWithARemark) {
   SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .decide = FailingTests("/trial-")});
+  world.cluster().faulty_archives.insert(kSimOld);
   const v1::OperationEnded end = RunToEnd(&world);
   EXPECT_EQ(end.state(), v1::OPERATION_STATE_PASSED);
   EXPECT_THAT(NodesTested(world), IsEmpty());
@@ -109,7 +111,8 @@ TEST(SmokeTest, ANodeThatFailsItStaysOutWhateverFollows) {
     SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,
                     .rollout = kind,
                     .decide = FailingTests("/smoke-"),
-                    .smoke_test_takes = kDescribed});
+                    .smoke_test_takes = kDescribed,
+                    .archive_is_faulty = true});
     world.spec().mutable_rollout()->set_on_failure(v1::ON_FAILURE_STOP);
     const v1::OperationEnded end = RunToEnd(&world);
     EXPECT_THAT(end.reason(), HasSubstr("failed its smoke test: GET /cart returned 404"));
@@ -194,6 +197,7 @@ TEST(ReleaseAttribute, NamesTheNewReleaseAfterAnAbortDuringTheSwitch) {
 
 TEST(WithdrawRelease, TheUpdatedNodeLeavesTheRotationAtTheVerdict) {
   SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .decide = FailingClientsAfterFirstNode()});
+  world.change_watch().NoteFakedFailure();
   const v1::OperationEnded end = RunToEnd(&world);
   EXPECT_THAT(end.kept_out(), ElementsAre(NodesTested(world).front()));
   absl::Time stopped_at = absl::InfiniteFuture();
@@ -238,6 +242,7 @@ TEST(WithdrawRelease, NotIfTooFewOthersServe) {
     return decide(operation, view, input, now);
   };
   SimWorld world({.scenario = v1::SCENARIO_ROLLOUT, .min_serving = 2, .decide = fail_with_a_peer_down});
+  world.change_watch().NoteFakedFailure();
   const v1::OperationEnded end = RunToEnd(&world);
   EXPECT_EQ(end.state(), v1::OPERATION_STATE_FAILED);
   EXPECT_THAT(end.kept_out(), IsEmpty());

@@ -29,6 +29,9 @@ struct RolloutRun {
   std::vector<std::string> evicted;
   absl::Duration length;
   absl::Duration stopped_after;
+  // These belong to the first node that was returned to its clients because of trouble elsewhere.
+  absl::Duration postponed_after;
+  std::string why_postponed;
 };
 
 RolloutRun RunRolloutOn(SimSetup setup) {
@@ -44,6 +47,10 @@ RolloutRun RunRolloutOn(SimSetup setup) {
     if (event.kind != HistoryEvent::kDurable) continue;
     run.length = event.at - SimWorld::Start();
     if (event.record.has_stop_requested() && run.ends.empty()) run.stopped_after = run.length;
+    if (event.record.milestone_reached().step() == v1::NODE_STEP_POSTPONED && run.why_postponed.empty()) {
+      run.postponed_after = run.length;
+      run.why_postponed = event.record.why();
+    }
     if (event.record.has_operation_ended()) run.ends.push_back(event.record.operation_ended());
     const v1::ActionIssued& issued = event.record.action_issued();
     if (issued.action().has_evict_node()) run.evicted.push_back(issued.node());
@@ -71,17 +78,17 @@ TEST(Verdict, OneSlowHealthCheckAtAnyTimeDoesNotStopARolloutWithoutSpareCapacity
   }
 }
 
-TEST(Verdict, APeerWhoseHealthChecksKeepTimingOutStopsTheRolloutWithinSeconds) {
-  int stopped = 0;
+TEST(Verdict, APeerWhoseHealthChecksKeepTimingOutPostponesTheNodeWithinSeconds) {
+  int postponed = 0;
   for (absl::Duration after = absl::Seconds(4); after < absl::Seconds(30); after += absl::Seconds(1)) {
     const RolloutRun run =
         RunRolloutOn({.min_serving = 2, .slow_health_checks = {{"node-03", after, absl::Minutes(10)}}});
     EXPECT_NE(run.ends.at(0).state(), v1::OPERATION_STATE_PASSED) << after;
-    if (!absl::StrContains(run.ends[0].reason(), "min_serving is 2; the health check fails on node-03")) continue;
-    ++stopped;
-    EXPECT_LT(run.stopped_after - after, absl::Seconds(5)) << after;
+    if (!absl::StrContains(run.why_postponed, "min_serving is 2; the health check fails on node-03")) continue;
+    ++postponed;
+    EXPECT_LT(run.postponed_after - after, absl::Seconds(5)) << after;
   }
-  EXPECT_GT(stopped, 0);
+  EXPECT_GT(postponed, 0);
 }
 
 TEST(Verdict, PeersThatDoNotRespondDoNotGetTheTimeOfAnOutage) {
@@ -96,8 +103,8 @@ TEST(Verdict, PeersThatDoNotRespondDoNotGetTheTimeOfAnOutage) {
 
   std::vector<std::string> reasons;
   for (const HistoryEvent& event : world.history().events()) {
-    if (event.kind == HistoryEvent::kDurable && event.record.has_stop_requested())
-      reasons.push_back(event.record.stop_requested().reason());
+    if (event.kind == HistoryEvent::kDurable && event.record.milestone_reached().step() == v1::NODE_STEP_POSTPONED)
+      reasons.push_back(event.record.why());
   }
   EXPECT_THAT(reasons, ElementsAre(HasSubstr("min_serving is 1; the health check fails on")));
 }
@@ -328,9 +335,8 @@ TEST(Verdict, ACanaryThatWasOffDuringTheSecondAttemptServesAndIsRolledBackWithIt
 
   world.cluster().StartCluster("node-01");
   RunUnattended(absl::Minutes(1), &world, &person);
-  ASSERT_THAT(person.NextCommand(), HasSubstr("node back node-01")) << transcript();
-  ASSERT_TRUE(person.Run("node back node-01").ok());
-  RunUnattended(absl::Seconds(30), &world, &person);
+  // The canary has not failed, so it returns without a command.
+  ASSERT_EQ(person.NextCommand(), "") << transcript();
   ASSERT_THAT(CheckOneGoodRelease(&world), IsEmpty()) << transcript();
   EXPECT_EQ(canary.serves, kSimNew);
 

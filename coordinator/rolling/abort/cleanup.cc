@@ -87,7 +87,8 @@ bool IsUnfitForClients(const NodeRun& run, absl::Time wait_until, const StepCont
       (is_late && !ApplicationsToTest(run, context).empty()))
     return true;
   if (!IsChanged(operation, run.node) || !operation.policy.changes_nodes || !HadInstance(operation, run)) return false;
-  const bool has_timed_out = is_late || operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE;
+  const bool has_timed_out =
+      is_late || (operation.stop->cause() == v1::StopRequested::CAUSE_DEADLINE && !MayRollbackPassLate(operation));
   const bool has_failed =
       context.resource != nullptr && !FailuresSinceChange(operation, context.view, run, *context.resource).empty();
   return has_failed || (has_timed_out && !run.HasReached(v1::NODE_STEP_HTTP_READY) && run.instance_went_to.empty());

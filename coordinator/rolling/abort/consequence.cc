@@ -26,7 +26,7 @@ bool IsStillDown(const Operation& operation, const NodeRun& run) {
 
 // Returns true if the changed nodes did not serve with their previous release either. In a resumed rollout, the earlier
 // part has broken them, so that does not count.
-bool WouldRollbackNotHelp(const StopFacts& facts) {
+bool WouldRollbackNotHelp(const std::vector<std::string>& failed, const StopFacts& facts) {
   const Operation& operation = facts.operation;
   if (operation.spec.rollout().has_continues()) return false;
   if (absl::c_any_of(operation.visits, [&](const NodeRun& run) { return IsStillDown(operation, run); })) return true;
@@ -34,11 +34,17 @@ bool WouldRollbackNotHelp(const StopFacts& facts) {
       HasSwitchedAnyNode(operation) && absl::c_all_of(operation.visits, [&](const NodeRun& run) {
         return run.was_broken() || !MayHaveChanged(operation, run.node);
       });
-  // These stops leave the repaired nodes better off than they were.
+  if (!has_only_repaired) return false;
   const v1::StopRequested::Cause cause = facts.stop.cause();
-  return has_only_repaired &&
-         (cause == v1::StopRequested::CAUSE_BUDGET || cause == v1::StopRequested::CAUSE_ALERT ||
-          cause == v1::StopRequested::CAUSE_GATE || facts.stop.code() == v1::RESULT_CODE_STAGING_FAILED);
+  if (cause == v1::StopRequested::CAUSE_BUDGET) {
+    // A repaired node that keeps its clients needs the rollback, if there is a release that has served.
+    return !HasUnchangedNode(operation) || absl::c_all_of(operation.visits, [&](const NodeRun& run) {
+      return !MayHaveChanged(operation, run.node) || absl::c_linear_search(failed, run.node);
+    });
+  }
+  // These stops leave the repaired nodes better off than they were.
+  return cause == v1::StopRequested::CAUSE_ALERT || cause == v1::StopRequested::CAUSE_GATE ||
+         facts.stop.code() == v1::RESULT_CODE_STAGING_FAILED;
 }
 
 // An instance that starts while its database is away can stay broken. If that is over, one more start shows whether the
@@ -120,7 +126,7 @@ v1::Consequence DecideConsequence(const v1::StopRequested& stop, const Operation
     consequence.mutable_failed_nodes()->Add(attribution.nodes.begin(), attribution.nodes.end());
   }
   consequence.set_next(DecideNext(attribution.blame, facts));
-  if (consequence.next() == v1::Consequence::NEXT_ROLLBACK && WouldRollbackNotHelp(facts)) {
+  if (consequence.next() == v1::Consequence::NEXT_ROLLBACK && WouldRollbackNotHelp(attribution.nodes, facts)) {
     consequence.set_next(v1::Consequence::NEXT_STOP);
     consequence.set_omits_rollback(true);
   }

@@ -99,7 +99,10 @@ bool DeniesReadinessForNext(const NodeRun& run, const HostView& host, const v1::
 
 bool IsSeenFailing(const NodeRun& run, const StopFacts& facts) {
   const HostView* const host = ConnectedNode(facts.view, run.node);
-  if (host == nullptr) return false;
+  // A rollback may still pass after its deadline, so a short one is no evidence.
+  const bool is_too_early =
+      facts.operation.policy.tolerates_timeouts && facts.now - run.Entered(v1::NODE_STEP_RESTORE) < kTimeForFirstErrors;
+  if (host == nullptr || is_too_early) return false;
   return absl::c_any_of(ApplicationsOn(facts.operation, facts.view, run), [&](const Application& application) {
     const Milestones& seen = SeenOf(run, application);
     if (!seen.instance_went_to.empty()) return false;
@@ -157,6 +160,20 @@ bool IsUnchangedNodeInTrouble(const StopFacts& facts) {
   });
 }
 
+// Returns the changed nodes that have had clients, and now fail their health check.
+std::vector<std::string> ChangedNodesThatAreDown(const StopFacts& facts) {
+  const v1::ResourceDescription* const resource = FindResource(facts.view, facts.operation.spec.resource());
+  std::vector<std::string> down;
+  for (const NodeRun& run : facts.operation.visits) {
+    const HostView* const host = ConnectedNode(facts.view, run.node);
+    const bool has_served =
+        IsChanged(facts.operation, run.node) && HasHadClients(run) && run.HasReached(v1::NODE_STEP_HTTP_READY);
+    if (!has_served || host == nullptr || resource == nullptr) continue;
+    if (HttpHealthy(*host, *resource) == v1::ANSWER_NO) down.push_back(run.node);
+  }
+  return down;
+}
+
 bool HasOperatorsBudget(const v1::TrafficBudget& budget) {
   return budget.has_failed_requests() || budget.has_client_errors() || budget.judge_sessions() ||
          budget.longest_gap_ms() > 0 || budget.p99_ms() > 0;
@@ -169,6 +186,9 @@ Attribution AttributeToLatestNodes(const StopFacts& facts) {
   if (nodes.empty() || IsUnchangedNodeInTrouble(facts)) return {};
   if (facts.stop.code() != v1::RESULT_CODE_BUDGET_EXCEEDED || HasOperatorsBudget(facts.operation.spec.budget())) {
     return AttributeToWorseNodes(nodes, facts);
+  }
+  if (const std::vector<std::string> down = ChangedNodesThatAreDown(facts); !down.empty()) {
+    return AttributeToWorseNodes(down, facts);
   }
   std::erase_if(nodes, [&facts](const std::string& node) {
     const v1::RealTrafficReport* const report = FindBy(facts.traffic.real_traffic, &v1::RealTrafficReport::node, node);

@@ -118,8 +118,8 @@ StepResult RecoverFromLostLease(const NodeRun& run, StepContext* context) {
   if (host == nullptr || context->resource == nullptr) return StepResult::Waiting("the node's agent to connect");
   const absl::Time since = std::max(CibLeasesUndoneAt(run, context->op), run.Reached(v1::NODE_STEP_POSTPONED));
   // A restart may have cured the node, which then needs its smoke test like any other.
-  const bool may_be_down = (run.health == v1::NODE_HEALTH_SICK || (is_postponed && run.was_broken())) &&
-                           !IsRestartUnderWay(run, context->op);
+  const bool is_cured = IsRestartUnderWay(run, context->op) && HttpHealthy(*host, *context->resource) == v1::ANSWER_YES;
+  const bool may_be_down = (run.health == v1::NODE_HEALTH_SICK || (is_postponed && run.was_broken())) && !is_cured;
   RETURN_UNLESS_DONE(may_be_down ? ReturnBrokenNodeToRotation(run, *host, since, context)
                                  : ReturnHealthyNodeToRotation(run, *host, since, context));
   RETURN_UNLESS_DONE(PursueAddressUndo(run.node, context));

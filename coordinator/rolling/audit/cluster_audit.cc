@@ -96,11 +96,10 @@ void CheckMembershipWasKept(AuditCase* audit) {
     const std::string& now = host->report.cluster().quorum().ring_id();
     if (now.empty()) continue;
     if (now == before) return;
-    return audit->findings.Fail(
-        node.name(),
-        absl::StrCat("Corosync has formed a new membership (ring ", now, ", before ", before,
-                     "), so the cluster may have lost quorum meanwhile"),
-        "see 'journalctl -u corosync' on that node");
+    return audit->findings.Fail(node.name(),
+                                absl::StrCat("Corosync has formed a new membership (ring ", now, ", before ", before,
+                                             "), so the cluster may have lost quorum meanwhile"),
+                                "see 'journalctl -u corosync' on that node");
   }
   audit->findings.Unknown("", "no node has reported whether Corosync's membership has changed");
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "absl/algorithm/container.h"
+#include "absl/strings/str_cat.h"
 #include "coordinator/fleet/peers.h"
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/lease_renewal.h"
@@ -38,6 +39,15 @@ bool CanOthersTakeOver(const v1::Consequence::HeldNode& held, const StepContext&
   return false;
 }
 
+// A coordinator may have died between recording a request and sending it. Clients must not wait for that request to
+// time out, so another one is sent beside it.
+std::string PurposeOfNextRequest(const NodeRun& run, const LeasedServer& server, const Operation& operation) {
+  const std::string purpose = KeepPurpose(operation, run.node, server.key);
+  const IssuedAction* const last = operation.LastAttempt(purpose);
+  const bool may_be_lost = last != nullptr && !last->ended && last->issued_at < operation.resumed_at;
+  return may_be_lost ? absl::StrCat(purpose, "-again") : purpose;
+}
+
 }  // namespace
 
 bool MayWithdraw(const std::string& node, const std::string& resource, const StepContext& context) {
@@ -51,7 +61,7 @@ StepResult KeepOut(const NodeRun& run, StepContext* context) {
   StepResult all = StepResult::Done();
   for (const LeasedServer& server : drain.servers) {
     if (server.lb == nullptr) continue;
-    const std::string purpose = KeepPurpose(operation, run.node, server.key);
+    const std::string purpose = PurposeOfNextRequest(run, server, operation);
     const bool takes_clients = WasReturnedToRotation(server, operation) && operation.LastAttempt(purpose) == nullptr;
     if (takes_clients && !MayWithdraw(run.node, server.resource->name(), *context)) continue;
     StepResult renewal = RenewServerLease(drain, server, purpose, v1::ActionIssued::ROLE_KEEP_OUT,

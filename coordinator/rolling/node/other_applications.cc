@@ -141,8 +141,12 @@ std::string SpareNodeThatTookOver(const Application& application, const NodeRun&
   const std::set<std::string> started = StartedOn(fact, *application.resource);
   if (started.size() != application.holders.size() || HoldsInstance(fact, *application.resource, run.node)) return "";
   const std::set<std::string> before = HoldersBefore(context.op, run, application);
+  const int clone_max = application.resource->clone_max() > 0 ? application.resource->clone_max() : fact.nodes_size();
+  const bool are_all_started = std::ssize(started) >= clone_max;
   for (const std::string& node : started) {
-    if (!before.contains(node)) return node;
+    // A node that was away at the start gets an instance of its own if the clone has one for it.
+    const bool has_own_instance = absl::c_linear_search(context.op.absent_nodes, node) && !are_all_started;
+    if (!before.contains(node) && !has_own_instance) return node;
   }
   return "";
 }

@@ -46,7 +46,9 @@ std::map<std::string, NodeRole> RolesOfNodes(const Operation& operation, const C
     if (!seen.instance_went_to.empty()) {
       roles.erase(run.node);
       const NodeRun* const spare = FindBy(operation.visits, &NodeRun::node, seen.instance_went_to);
-      const bool is_updated = spare != nullptr && spare->ended && IsChanged(operation, spare->node);
+      // The instance on the spare node has finished starting by the time of this node's audit.
+      const bool is_updated = spare != nullptr && spare->ended && IsChanged(operation, spare->node) &&
+                              run.entered.contains(v1::NODE_STEP_AUDIT);
       roles.try_emplace(seen.instance_went_to, is_updated ? NodeRole::kUpdated : NodeRole::kOld);
     } else if (HasClientsAgain(operation, run)) {
       roles[run.node] = NodeRole::kUpdated;

@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "coordinator/hold/timing.h"
 #include "coordinator/rolling/model/applications.h"
 #include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/node/deadlines.h"
@@ -43,6 +44,7 @@ StepResult TestSpareNode(const std::string& node, const Application& application
   const NodeRun* const spare = FindBy(context->op.visits, &NodeRun::node, node);
   if (spare == nullptr || !spare->ended || !IsChanged(context->op, node)) return StepResult::Done();
   RETURN_UNLESS_DONE(AwaitHealthySite(since, context));
+  context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
   return RunSmokeTest(*spare, application, context).WithNode(node);
 }
 

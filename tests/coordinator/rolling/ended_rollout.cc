@@ -61,7 +61,10 @@ Records FailedRollout() {
   Stage("node-03", kBefore1, &records);
   Visit("node-01", v1::NODE_STEP_DONE, &records);
   Visit("node-02", v1::NODE_STEP_HTTP_READY, &records);
-  records.insert(records.end() - 1, Stopped(v1::StopRequested::CAUSE_DEADLINE));
+  v1::JournalRecord stop = Stopped(v1::StopRequested::CAUSE_DEADLINE);
+  stop.mutable_stop_requested()->set_code(v1::RESULT_CODE_WRONG_VERSION);
+  stop.mutable_stop_requested()->set_node("node-02");
+  records.insert(records.end() - 1, stop);
   v1::JournalRecord ended;
   ended.mutable_operation_ended()->set_state(v1::OPERATION_STATE_FAILED);
   ended.mutable_operation_ended()->set_reason("it did not answer");

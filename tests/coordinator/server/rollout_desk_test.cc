@@ -263,7 +263,7 @@ TEST_F(RolloutDeskTest, ARollbackThatFailedGoesOnWithTheNodesThatAreLeft) {
   *began.mutable_operation_began()->mutable_spec() = *RollbackOf(OperationFrom(FailedRollout(), clock_.WallNow()));
   v1::JournalRecord ended;
   ended.mutable_operation_ended()->set_state(v1::OPERATION_STATE_FAILED);
-  Operation rollback = OperationFrom({began, ended}, clock_.WallNow());
+  Operation rollback = OperationFrom({began, Stopped(v1::StopRequested::CAUSE_ACTION_FAILED), ended}, clock_.WallNow());
   rollback.id = "d-1-back";
   OnCore([&] {
     rollouts_.OnOperation(rollback);

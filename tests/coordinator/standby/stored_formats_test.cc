@@ -71,7 +71,7 @@ TEST(StoredFormats, EveryAdditionToTheOtherMessagesWasConsidered) {
         v1::UnknownPeriod::descriptor(), v1::ClusterHolds::descriptor()}) {
     Collect(*stored, &names);
   }
-  EXPECT_EQ(names.size(), 1796);
+  EXPECT_EQ(names.size(), 1836);
 }
 
 }  // namespace

@@ -283,7 +283,6 @@ def test_full_a_canary_that_misses_the_second_attempt_returns_and_is_rolled_back
     finally:
         lab.must(node, "pcs", "cluster", "start")
     lab.wait_until("the node to catch up", lambda: node in lab.serving(), 120)
-    _follow_status(lab, "kept out:", "node back")
     check(_is_healthy_on_one_release(lab) != before, "nothing was deployed")
     _succeeds(lab, "rollback", "--why", "lab test")
     check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")

@@ -91,9 +91,9 @@ std::vector<v1::NodeStep> AllowedTargets(OperationKind kind, v1::NodeStep from, 
 
 TEST(Transitions, ANodeSkipsOnlyOptionalStates) {
   EXPECT_THAT(AllowedTargets(OperationKind::kEvictDrill, v1::NODE_STEP_BASELINE, false),
-              ElementsAre(v1::NODE_STEP_DRAIN, v1::NODE_STEP_MAINT));
+              ElementsAre(v1::NODE_STEP_WAITING, v1::NODE_STEP_DRAIN, v1::NODE_STEP_MAINT));
   EXPECT_THAT(AllowedTargets(OperationKind::kCrashDrill, v1::NODE_STEP_BASELINE, false),
-              ElementsAre(v1::NODE_STEP_ACT));
+              ElementsAre(v1::NODE_STEP_WAITING, v1::NODE_STEP_ACT));
   EXPECT_THAT(AllowedTargets(OperationKind::kPatch, v1::NODE_STEP_LB_READY, false),
               ElementsAre(v1::NODE_STEP_CLUSTER_IDLE));
   EXPECT_THAT(AllowedTargets(OperationKind::kPatch, v1::NODE_STEP_WAITING, false), ElementsAre(v1::NODE_STEP_GATE));

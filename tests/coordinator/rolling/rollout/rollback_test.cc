@@ -96,6 +96,7 @@ Operation FailedRollback(const std::string& id, bool changed, v1::OperationState
   records.push_back(Issued(change, "node-02", "node-02", action, false, Noon()));
   records.push_back(EndedWith(change, changed ? v1::ActionResult::OUTCOME_DONE : v1::ActionResult::OUTCOME_REFUSED));
   records.back().mutable_action_ended()->mutable_result()->mutable_archive()->set_in_place_sha256(kBefore2);
+  records.push_back(Stopped(v1::StopRequested::CAUSE_ACTION_FAILED));
   v1::JournalRecord ended;
   ended.mutable_node_ended()->mutable_report()->set_node("node-02");
   records.push_back(ended);

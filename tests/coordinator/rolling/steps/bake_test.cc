@@ -31,6 +31,11 @@ void AddWorseNode(const std::string& resource, Situation* site) {
   report.set_reason("it is slow");
 }
 
+void Crash(v1::UnitFact* unit) {
+  unit->set_active_state("activating");
+  unit->set_sub_state("auto-restart");
+}
+
 std::vector<DecideCase> CasesInARollout() {
   const auto nothing = Admitted;
   const auto warms_up = [](Situation* v) { v->traffic.real_traffic_awaits = {.longest = absl::Seconds(20)}; };
@@ -40,10 +45,16 @@ std::vector<DecideCase> CasesInARollout() {
   return {
       {"watched_after_each_node", Visited(), nothing, absl::Seconds(20), ""},
       {"a_failing_health_check_is_left_to_the_comparison", Visited(), unhealthy, absl::Seconds(20), ""},
-      {"and_stopped_when_its_unit_ends_then", Visited(),
+      {"a_unit_that_somebody_has_stopped_is_waited_for", Visited(),
        [unhealthy](ClusterView* v) {
          unhealthy(v);
          v->nodes["node-01"].report.mutable_units(0)->set_active_state("inactive");
+       },
+       absl::Seconds(35), ""},
+      {"and_stopped_when_its_unit_crashes_then", Visited(),
+       [unhealthy](ClusterView* v) {
+         unhealthy(v);
+         Crash(v->nodes["node-01"].report.mutable_units(0));
        },
        absl::Seconds(20), "stop CLUSTER: node node-01 stopped responding as expected during the bake time\n"},
       {"or_falls_back_to_another_version", Visited(), [](ClusterView* v) { Tell(v, "1"); }, absl::Seconds(20),
@@ -76,7 +87,7 @@ TEST(BakeTest, ANodeThatHadNoInstanceOwesNoAnswers) {
   records = With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
   const auto silent = [](Situation* situation) {
     situation->nodes["node-01"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
-    situation->nodes["node-01"].report.mutable_units(0)->set_active_state("inactive");
+    Crash(situation->nodes["node-01"].report.mutable_units(0));
   };
   EXPECT_THAT(Decided(records, absl::Seconds(20), silent), HasSubstr("stop CLUSTER: node node-01 stopped responding"));
   v1::NodesPlanned* const planned = records[3].mutable_nodes_planned();
@@ -105,7 +116,7 @@ TEST(BakeTest, APatchNightWatchesTheHealthOfEveryApplication) {
   const auto shop_fails = [](Situation* site) {
     AddShop(site);
     site->nodes["node-01"].report.mutable_http(1)->set_healthy(v1::ANSWER_NO);
-    site->nodes["node-01"].report.mutable_units(1)->set_active_state("inactive");
+    Crash(site->nodes["node-01"].report.mutable_units(1));
   };
   EXPECT_THAT(Decided(PatchedWithShop(), absl::Seconds(15), shop_fails),
               HasSubstr("stop CLUSTER: shop on node node-01"));

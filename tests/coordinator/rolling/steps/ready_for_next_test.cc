@@ -55,10 +55,11 @@ std::vector<DecideCase> CasesAfterAnEviction() {
        "stop DEADLINE: node node-01: /ready did not confirm within 5s that the next node may be taken out; it answered "
        "503: 40 % filled\n"},
       {"a_rollback_does_not_stop_for_it", AskingForNextOnTheWayBack(), [](ClusterView* v) { DescribeNext(v, 503); },
-       absl::Seconds(41), "node ended\ntraffic node-01/bake\n"},
+       absl::Seconds(41), "node ended\ntraffic node-01/bake\ntraffic new users\n"},
       {"but_asks_it", AskingForNextOnTheWayBack(), [](ClusterView* v) { DescribeNext(v, 503); }, absl::Seconds(40), ""},
       {"unless_the_release_from_before_has_none", AskingForNextOnTheWayBack(),
-       [](ClusterView* v) { DescribeNext(v, 404); }, absl::Seconds(40), "node ended\ntraffic node-01/bake\n"},
+       [](ClusterView* v) { DescribeNext(v, 404); }, absl::Seconds(40),
+       "node ended\ntraffic node-01/bake\ntraffic new users\n"},
       {"its_last_word_is_waited_for", AskingForNext(),
        [](ClusterView* v) {
          DescribeNext(v, 503);
