@@ -151,6 +151,9 @@ std::string WhySharingIsUnknown(const CheckInput& input, const v1::ResourceDescr
                                 const std::vector<std::string>& targets) {
   const std::vector<std::string> nodes = NodesToTest(input, resource);
   if (nodes.size() < 2 || (targets.empty() && !MayKeepSessionsInFiles(input, resource, nodes))) return "";
+  // If no agent inspects its node at all, waiting would not help, and no release could ever be deployed.
+  const auto is_inspected = [&input](const std::string& node) { return InspectionOf(input, node) != nullptr; };
+  if (absl::c_none_of(nodes, is_inspected)) return "";
   for (const std::string& node : nodes) {
     const std::string why = WhyNodeIsUntested(input, node, resource, targets);
     if (why.empty()) continue;

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "coordinator/readmission/deployments.h"
 #include "coordinator/rolling/procedure/apply.h"
+#include "coordinator/rolling/procedure/procedures.h"
 #include "tests/simulation/sim_world.h"
 
 namespace jettyfleet {
@@ -36,6 +37,11 @@ void ChangeWatch::OnRecord(const v1::JournalRecord& record) {
       CheckEvidence("the release is rolled back");
     }
     spec_ = next;
+    if (PolicyOf(spec_).changes_nodes && spec_.rollout().smoke_test() == v1::SMOKE_TEST_MODE_ON) ForgetTrials();
+  }
+  if (record.step_entered().step() == v1::NODE_STEP_ACT) nodes_[record.step_entered().node()].is_spare = false;
+  if (!record.milestone_reached().instance_went_to().empty() && record.milestone_reached().resource().empty()) {
+    nodes_[record.milestone_reached().node()].is_spare |= AreAllInstancesPlaced();
   }
   const v1::StopRequested& stop = record.stop_requested();
   if (stop.code() == v1::RESULT_CODE_ALERT_FIRED) {
@@ -86,7 +92,7 @@ void ChangeWatch::OnChange(const std::string& name) {
   const bool has_test = setup.smoke_test_takes > absl::ZeroDuration() || state.has_passed_trial;
   state.is_changed = state.needs_health = true;
   state.needs_smoke_test = has_test && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
-  state.is_last_resort = false;
+  state.is_last_resort = state.has_lease_expired = false;
   worse_.erase(name);
 
   // The rollback of a deployment cures the harm that the deployment has done.
@@ -100,7 +106,17 @@ void ChangeWatch::OnChange(const std::string& name) {
   if (is_harmed) world_->history().Add(now, HistoryEvent::kHarmed).host = name;
 }
 
-void ChangeWatch::OnSmokeTestPassed(const std::string& node, bool is_trial) {
+// The default smoke test is only owed while it is known to work on the site.
+void ChangeWatch::ForgetTrials() {
+  for (auto& [name, state] : nodes_) state.has_passed_trial = false;
+}
+
+void ChangeWatch::OnSmokeTest(const std::string& node, bool is_trial, bool has_passed) {
+  if (is_trial && !has_passed && world_->setup().smoke_test_takes == absl::ZeroDuration()) {
+    ForgetTrials();
+    for (auto& [name, state] : nodes_) state.needs_smoke_test = false;
+  }
+  if (!has_passed) return;
   NodeState& state = nodes_[node];
   state.has_passed_trial |= is_trial;
   state.needs_smoke_test = false;
@@ -143,16 +159,18 @@ bool ChangeWatch::IsFailing(const std::string& name) {
          fails_with_clients;
 }
 
+bool ChangeWatch::AreAllInstancesPlaced() const {
+  const SimCluster& cluster = world_->cluster();
+  const auto has_instance = [](const auto& entry) { return entry.second.unit != SimCluster::Unit::kInactive; };
+  return absl::c_count_if(cluster.nodes(), has_instance) >= cluster.clone_max();
+}
+
 void ChangeWatch::NoteSpareNodes() {
   const SimCluster& cluster = world_->cluster();
-  if (cluster.clone_max() >= std::ssize(cluster.nodes())) return;
-  const auto has_instance = [](const auto& entry) { return entry.second.unit != SimCluster::Unit::kInactive; };
-  const bool are_all_placed = absl::c_count_if(cluster.nodes(), has_instance) >= cluster.clone_max();
+  if (cluster.clone_max() >= std::ssize(cluster.nodes()) || !AreAllInstancesPlaced()) return;
   const std::set<std::string> held = cluster.Held();
   for (const auto& [name, node] : cluster.nodes()) {
-    if (node.unit != SimCluster::Unit::kInactive) continue;
-    bool& is_spare = nodes_[name].is_spare;
-    is_spare = !held.contains(name) && (is_spare || (are_all_placed && node.member));
+    nodes_[name].is_spare |= node.unit == SimCluster::Unit::kInactive && node.member && !held.contains(name);
   }
 }
 
@@ -167,10 +185,14 @@ void ChangeWatch::OnSiteChanged() {
     const bool is_alone = CountOthersServing(name) == 0;
     if (is_alone || was_alone_at_[name] == absl::InfiniteFuture())
       was_alone_at_[name] = is_alone ? absl::InfiniteFuture() : now;
+    state.has_lease_expired |= absl::c_any_of(world_->balancers().BackendsOf(), [&](const SimBackend* backend) {
+      return backend->HasLeaseExpired(name) && backend->InRotation(name);
+    });
     const bool had_clients = std::exchange(state.had_clients, HasClients(name));
     if (!state.had_clients || had_clients) continue;
     state.is_last_resort |= now - was_alone_at_[name] < kLastResortTakes;
-    if (!state.is_last_resort) Report("untested", absl::StrCat(name, " gets clients after its change"));
+    if (!state.is_last_resort && !state.has_lease_expired)
+      Report("untested", absl::StrCat(name, " gets clients after its change"));
   }
 }
 

@@ -25,7 +25,7 @@ class ChangeWatch {
 
   void OnRecord(const v1::JournalRecord& record);
   void OnUnitChanged(const std::string& node);
-  void OnSmokeTestPassed(const std::string& node, bool is_trial);
+  void OnSmokeTest(const std::string& node, bool is_trial, bool has_passed);
   // Call this after every change of the cluster or of a load balancer.
   void OnSiteChanged();
   // A test has faked the failure of a changed node in the engine's input, so the site does not show it.
@@ -46,12 +46,16 @@ class ChangeWatch {
     bool has_passed_trial = false;
     // The node was given clients when no other node had served for a while.
     bool is_last_resort = false;
+    // The node has had clients since its change, because its lease had expired.
+    bool has_lease_expired = false;
     bool had_clients = false;
     // The node has listened without succeeding since this time.
     absl::Time unhealthy_since = absl::InfiniteFuture();
   };
 
   void OnChange(const std::string& node);
+  void ForgetTrials();
+  bool AreAllInstancesPlaced() const;
   void NoteSpareNodes();
   bool HasClients(const std::string& node) const;
   int CountOthersServing(const std::string& node) const;

@@ -715,8 +715,8 @@ Result SimAgent::Look(const v1::Action& action) const {
   if (action.has_run_smoke_test()) {
     *result.mutable_smoke_test() = SmokeVerdict(*cluster_, host_, action.run_smoke_test().resource());
     const bool is_own = action.run_smoke_test().resource() == kSimResource;
-    if (is_own && result.smoke_test().passed() && cluster_->on_smoke_test_passed) {
-      cluster_->on_smoke_test_passed(host_, action.run_smoke_test().is_trial());
+    if (is_own && cluster_->on_smoke_test) {
+      cluster_->on_smoke_test(host_, action.run_smoke_test().is_trial(), result.smoke_test().passed());
     }
     return result;
   }

@@ -223,8 +223,8 @@ class SimCluster {
   std::set<std::string> bad_archives = {kSimSick};
   // The application listens during its migration.
   bool says_not_ready = false;
-  // This is called when the operation's own application passes a smoke test.
-  std::function<void(const std::string& node, bool is_trial)> on_smoke_test_passed;
+  // This is called when the operation's own application has had a smoke test.
+  std::function<void(const std::string& node, bool is_trial, bool has_passed)> on_smoke_test;
   // An instance with one of these passes its health check, and fails the smoke test.
   std::set<std::string> faulty_archives;
   absl::Duration smoke_test_takes;

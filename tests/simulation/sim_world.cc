@@ -115,7 +115,7 @@ SimWorld::SimWorld(const SimSetup& setup)
   cluster_.migrating_archive = kSimNew;
   cluster_.migration_time = setup.migration_time;
   cluster_.says_not_ready = setup.says_not_ready;
-  cluster_.on_smoke_test_passed = std::bind_front(&ChangeWatch::OnSmokeTestPassed, &change_watch_);
+  cluster_.on_smoke_test = std::bind_front(&ChangeWatch::OnSmokeTest, &change_watch_);
   cluster_.start_needs_database = setup.start_needs_database;
   if (setup.archive_is_bad) cluster_.bad_archives.insert(kSimNew);
   if (setup.archive_is_faulty) {

@@ -140,6 +140,9 @@ std::string RepairedNodeProblem(const ClusterView& view, const NodeVisit& run) {
     if (IsAway(fact, run.node))
       return absl::StrCat("node ", run.node, " went offline, into standby or into maintenance");
   }
+  if (!fact.nodes().empty() && FindMember(fact.nodes(), run.node) == nullptr) {
+    return absl::StrCat("node ", run.node, " was removed from the cluster");
+  }
   return fact.maintenance_mode() ? kMaintenanceModeProblem : "";
 }
 

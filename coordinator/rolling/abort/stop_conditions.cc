@@ -50,7 +50,8 @@ StepResult CheckChangedNode(const NodeRun& run, const StepContext& context) {
   for (const Application& application : ApplicationsOn(context.op, context.view, run)) {
     const auto failures = FailuresSinceChange(context.op, context.view, run, *application.resource);
     if (failures.empty()) continue;
-    const bool has_served = SeenOf(run, application).HasReached(v1::NODE_STEP_LB_READY);
+    const bool has_served =
+        run.entered.contains(v1::NODE_STEP_LB_READY) && SeenOf(run, application).HasReached(v1::NODE_STEP_HTTP_READY);
     return StepResult::Failed(has_served ? v1::RESULT_CODE_UNHEALTHY_DURING_BAKE : v1::RESULT_CODE_START_FAILED,
                               DescribeFailure(*failures.front()))
         .WithNode(run.node);
