@@ -91,7 +91,7 @@ void ChangeWatch::OnChange(const std::string& name) {
   NodeState& state = nodes_[name];
   const bool has_test = setup.smoke_test_takes > absl::ZeroDuration() || state.has_passed_trial;
   state.is_changed = state.needs_health = true;
-  state.needs_smoke_test = has_test && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
+  state.needs_smoke_test = has_test && !std::exchange(state.is_forced, false) && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
   state.is_last_resort = state.has_lease_expired = false;
   worse_.erase(name);
 
@@ -125,6 +125,7 @@ void ChangeWatch::OnSmokeTest(const std::string& node, bool is_trial, bool has_p
 
 void ChangeWatch::NoteForced(const std::string& node) {
   nodes_[node].needs_smoke_test = false;
+  nodes_[node].is_forced = !world_->cluster().Listens(node);
   worse_.erase(node);
 }
 

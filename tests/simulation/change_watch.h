@@ -48,6 +48,8 @@ class ChangeWatch {
     bool is_last_resort = false;
     // The node has had clients since its change, because its lease had expired.
     bool has_lease_expired = false;
+    // A person has vouched for the node before its instance has started.
+    bool is_forced = false;
     bool had_clients = false;
     // The node has listened without succeeding since this time.
     absl::Time unhealthy_since = absl::InfiniteFuture();
