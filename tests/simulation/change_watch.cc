@@ -91,7 +91,8 @@ void ChangeWatch::OnChange(const std::string& name) {
   NodeState& state = nodes_[name];
   const bool has_test = setup.smoke_test_takes > absl::ZeroDuration() || state.has_passed_trial;
   state.is_changed = state.needs_health = true;
-  state.needs_smoke_test = has_test && !std::exchange(state.is_forced, false) && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
+  state.needs_smoke_test =
+      has_test && !std::exchange(state.is_forced, false) && spec_.rollout().smoke_test() != v1::SMOKE_TEST_MODE_OFF;
   state.is_last_resort = state.has_lease_expired = false;
   worse_.erase(name);
 
@@ -178,7 +179,9 @@ void ChangeWatch::NoteSpareNodes() {
 void ChangeWatch::OnSiteChanged() {
   NoteSpareNodes();
   const absl::Time now = world_->events().WallNow();
-  for (auto& [name, state] : nodes_) {
+  for (auto& entry : nodes_) {
+    const std::string& name = entry.first;
+    NodeState& state = entry.second;
     if (!state.is_changed) continue;
     has_evidence_ |= IsFailing(name);
     state.needs_health &= !world_->cluster().Serves(name);
