@@ -21,6 +21,7 @@ namespace {
 constexpr absl::Duration kTimeAfterFirstAnswer = absl::Seconds(15);
 // The step reports a late start itself, shortly before the runner would report a missed deadline.
 constexpr absl::Duration kDeadlineMargin = absl::Seconds(2);
+constexpr absl::Duration kTimeToShowSiteProblem = absl::Seconds(4);
 constexpr int kLogLinesInResult = 3;
 
 bool HasChangeInPlace(const NodeRun& run, const Operation& operation) {
@@ -51,10 +52,20 @@ bool ServesHealthCheck(const v1::FailedContext& failed, const std::string& healt
   return absl::ConsumePrefix(&rest, failed.path()) && (rest.empty() || rest.front() == '/' || rest.front() == '?');
 }
 
+// A context also fails while the site's database is away. The other nodes need a moment to show that, and once it is
+// over, the node deserves a second start.
+bool MayBeSiteProblem(const NodeRun& run, const StepContext& context) {
+  const TrafficView& traffic = context.input.traffic;
+  if (context.op.policy.release == Policy::Release::kPrevious || traffic.compared_until == absl::InfinitePast())
+    return false;
+  return traffic.site_problem.has_value() ||
+         context.now < run.Reached(v1::NODE_STEP_PORT_BOUND) + kTimeToShowSiteProblem;
+}
+
 StepResult CheckContexts(const NodeRun& run, const HostView& host, const v1::HttpFact& http,
                          const StepContext& context) {
   const v1::UnitFact* const unit = UnitOf(host, *context.resource);
-  if (unit == nullptr || http.healthy() != v1::ANSWER_NO) return StepResult::Done();
+  if (unit == nullptr || http.healthy() != v1::ANSWER_NO || MayBeSiteProblem(run, context)) return StepResult::Done();
   for (const v1::FailedContext& failed : unit->failed_contexts()) {
     if (!ServesHealthCheck(failed, context.resource->health().path(), http)) continue;
     return StepResult::Failed(v1::RESULT_CODE_START_FAILED,

@@ -1,5 +1,4 @@
 """The database that holds the sessions is away at the worst moment of a deployment with the default options."""
-import re
 import time
 
 from harness import check
@@ -27,10 +26,7 @@ def test_full_a_node_that_starts_during_an_outage_does_not_roll_a_good_release_b
     report = lab.wait_for_end(started)
     check("had a problem while the node started" in report["reason"], str(report))
 
-    status = lab.jettyfleet("status")
-    check(re.search(rf"next: jettyfleet rollout resume {started}\b", status.out), str(status))
-    check("was deployed recently" not in " ".join(status.out.split()), f"a rollback is advised as well: {status}")
-    resumed = lab.jettyfleet("rollout", "resume", started, timeout=600)
-    check(resumed.code == 0 and lab.wait_for_end(f"{started}-part2", 600)["state"] == PASSED, str(resumed))
+    check(report["consequence"]["next"] == "NEXT_RETRY", f"the rollout does not go on by itself: {report}")
+    check(lab.wait_for_end(f"{started}-part2", 600)["state"] == PASSED, "the second start has not helped")
     same_everywhere(lab)
     check(lab.versions() == {version}, f"the nodes serve {lab.versions()}")

@@ -146,7 +146,7 @@ def _is_taken_back(lab, war):
 
 def test_a_war_that_does_not_deploy_is_taken_back(lab):
     report = _is_taken_back(lab, wars.does_not_deploy())
-    check("the expected HTTP response (answered " in report["reason"], report["reason"])
+    check(report["code"] == "RESULT_CODE_START_FAILED" and "the context /counter" in report["reason"], report["reason"])
 
 
 def test_full_a_war_that_fails_its_health_check_is_taken_back(lab):
@@ -296,8 +296,8 @@ def test_full_a_node_that_was_off_serves_only_once_it_has_caught_up(lab):
     check(caught_up["spec"]["rollout"].get("catchesUp") and caught_up["state"] == PASSED, str(caught_up))
 
 
-def test_a_node_that_returns_during_the_download_is_named_and_keeps_serving(lab):
-    old, node = same_everywhere(lab), lab.other_than_dc()
+def test_a_node_that_returns_during_the_download_is_updated_too(lab):
+    node = lab.other_than_dc()
     archive = _new(lab)
     download_seconds = 30
     rate = int(lab.must("ops-01", "stat", "-c", "%s", "/root/pushed.war")) // download_seconds
@@ -308,12 +308,9 @@ def test_a_node_that_returns_during_the_download_is_named_and_keeps_serving(lab)
         lab.wait_until("the download to begin", lambda: "downloaded" in str(lab.report(rollout).get("waits")), 60)
     finally:
         lab.must(node, "pcs", "node", "unstandby", node)
-    report = lab.wait_for_end(rollout)
-    check((report["state"], report["code"]) == (REFUSED, "RESULT_CODE_CLUSTER_CHANGED"), str(report))
-    check(node in report["reason"], report["reason"])
-    check(node in lab.serving() and same_everywhere(lab) == old, f"the refused rollout has stopped or changed {node}")
-    again = lab.wait_for_end(lab.rollout_in_background("--archive", archive), 400)
-    check(again["state"] == PASSED and lab.versions() == {archive.split(":")[1]}, str(again))
+    report = lab.wait_for_end(rollout, 400)
+    check(node in [entry["node"] for entry in report["nodes"]] and node in lab.serving(), str(report))
+    check(report["state"] == PASSED and lab.versions() == {archive.split(":")[1]}, str(report))
 
 
 def test_full_a_coordinator_that_dies_at_any_step_goes_on(lab):

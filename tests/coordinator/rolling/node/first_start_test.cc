@@ -61,5 +61,15 @@ TEST(FirstStartTest, OnlyTheFailedContextOfTheHealthCheckFailsAtOnce) {
   EXPECT_FALSE(result_with_failed("/admin").failed());
 }
 
+TEST(FirstStartTest, AFailedContextWaitsForTheEndOfASiteProblem) {
+  const absl::Duration now = absl::Minutes(1);
+  Situation site = SiteAnswering503(/*is_jettys_page=*/true, now);
+  site.nodes["node-01"].report.mutable_units(0)->add_failed_contexts()->set_path("/shop");
+  site.traffic.compared_until = Noon() + now;
+  EXPECT_TRUE(RunStep(kFollowFirstStart, WithStartDeadline(Bound()), site, now).result.failed());
+  site.traffic.site_problem.emplace();
+  EXPECT_FALSE(RunStep(kFollowFirstStart, WithStartDeadline(Bound()), site, now).result.failed());
+}
+
 }  // namespace
 }  // namespace jettyfleet
