@@ -44,7 +44,10 @@ void RecordRollback(const Operation& rollback, v1::ClusterHolds* record) {
   if (rollback.end.has_value()) *summary->mutable_ended_at() = ToProto(rollback.ended_at);
   summary->set_reason(rollback.end.value_or(v1::OperationEnded()).reason());
   summary->set_code(rollback.end.value_or(v1::OperationEnded()).code());
-  *summary->mutable_failed_nodes() = ConsequenceOf(rollback).failed_nodes();
+  // A node that has failed in an earlier rollback is still broken if this one is refused or leaves it out.
+  for (const std::string& node : ConsequenceOf(rollback).failed_nodes()) {
+    if (!absl::c_linear_search(summary->failed_nodes(), node)) summary->add_failed_nodes(node);
+  }
 }
 
 // A release that jettyfleet did not deploy may have no version, but the nodes have reported its digest.
@@ -120,8 +123,9 @@ std::optional<v1::NextStep> StepAfterFailedRollback(const ClusterView& view, con
       return StepToDeploy(view, deployment, deployment.has_failed(),
                           "installs the release that the serving nodes have");
     }
-    return MakeStep(absl::StrCat("jettyfleet node back ", quarantine.node(), " --cluster ", view.cluster),
-                    "tests the node again, which has the release of the serving nodes; repair it first");
+    // A test alone would not help, because an application that has failed to start stays so.
+    return MakeStep(absl::StrCat("jettyfleet rollout start ", view.cluster, " --restart --node ", quarantine.node()),
+                    "restarts and tests the node, which has the release of the serving nodes; repair it first");
   }
   return std::nullopt;
 }

@@ -228,6 +228,33 @@ TEST(Consequence, TheInvariantFindsAReleaseThatIsBlamedForTroubleElsewhere) {
   EXPECT_THAT(site.Violations(), Contains(StartsWith("no-evidence: the release is recorded as failed")));
 }
 
+TEST(Consequence, ANodeThatBreaksByItselfAndIsNotCuredPausesADeployment) {
+  OperatedSite site({});
+  site.Type(kDeploy);
+  site.AwaitFirstNode();
+  for (int i = 0; i < 240; ++i) {
+    site.world().cluster().BreakHttp("node-02", absl::Seconds(5));
+    site.Wait(absl::Seconds(1));
+  }
+  ASSERT_THAT(site.Ends(), SizeIs(1)) << site.Log();
+  EXPECT_THAT(site.Ends()[0].remark_codes(), Contains(v1::REMARK_CODE_NOT_BLAMED)) << site.Log();
+  EXPECT_EQ(site.NextCommand(), "jettyfleet rollout resume ro-1");
+}
+
+TEST(Consequence, ANodeThatFailsItsRollbackForItsOwnFaultIsRestarted) {
+  OperatedSite site({.archive_is_faulty = true});
+  site.Type(kDeploy);
+  site.Wait(absl::Seconds(5));
+  site.world().cluster().deadly_archives[kSimOld] = absl::ZeroDuration();
+  site.Wait(kLongEnough);
+  site.world().cluster().deadly_archives.clear();
+  ASSERT_EQ(site.NextCommand(), "jettyfleet rollout start sim --restart --node node-01") << site.Log();
+  site.Type("rollout start sim --restart --node node-01");
+  site.Wait(kLongEnough);
+  EXPECT_TRUE(site.HasClients("node-01")) << site.Log();
+  EXPECT_EQ(site.NextCommand(), "");
+}
+
 TEST(Consequence, AnApplicationThatSaysNotReadyGetsTheStartDeadline) {
   OperatedSite site({.says_not_ready = true, .migration_time = absl::Minutes(7)});
   site.Type(kDeploy);

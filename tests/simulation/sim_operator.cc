@@ -47,6 +47,9 @@ absl::Status SimOperator::Dispatch(const Words& words) {
 }
 
 absl::Status SimOperator::RunRolloutCommand(const Words& words) {
+  if (absl::c_linear_search(words, "--restart")) {
+    return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kRestart, {words.back()}));
+  }
   if (words[1] == "start") return Deploy(words[4]);
   if (words[1] == "restart") return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kRestart, {}));
   if (words[1] == "task") return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kTask, {words[2]}));

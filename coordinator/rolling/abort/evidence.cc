@@ -112,12 +112,21 @@ bool IsSeenFailing(const NodeRun& run, const StopFacts& facts) {
   });
 }
 
+// Returns true if the node was broken before its change, and another node has come back with the same change.
+bool WasBrokenByItself(const NodeRun& run, const Operation& operation) {
+  return run.was_broken() && operation.policy.release == Policy::Release::kNew &&
+         absl::c_any_of(operation.visits, [&](const NodeRun& other) {
+           return other.node != run.node && IsChanged(operation, other.node) &&
+                  other.HasReached(v1::NODE_STEP_LB_READY);
+         });
+}
+
 Attribution AttributeToNode(const StopRule& rule, const StopFacts& facts) {
   const NodeRun* const run = FindChangedRun(facts.operation, facts.stop.node());
   if (run == nullptr || WasStoppedByCluster(*run, facts)) return {};
   if (rule.evidence == StopRule::Evidence::kNodeSeenFailing && !IsSeenFailing(*run, facts)) return {};
   if (IsFailedStartUnconfirmed(*run, facts)) return {v1::BLAME_UNCLEAR, {}};
-  return {rule.blame, {run->node}};
+  return {WasBrokenByItself(*run, facts.operation) ? v1::BLAME_UNCLEAR : rule.blame, {run->node}};
 }
 
 // The errors of a node whose agent is away may be those of a host that has died.

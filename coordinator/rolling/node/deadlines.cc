@@ -78,7 +78,7 @@ std::string ExplainLateRecovery(const NodeRun& run, const StepContext& context) 
                    " after it was allowed to run again (--step-deadline); still waiting for ",
                    WaitsFor(context.op, context.view, run));
   if (run.health == v1::NODE_HEALTH_SICK) {
-    text += ". The node was already down, and the operation did not repair it; the other nodes were left unchanged";
+    text += ". The node was already down, and the operation did not repair it; no further node was changed";
   }
   return text;
 }
