@@ -187,6 +187,8 @@ class Checker {
     if (entered.step() == v1::NODE_STEP_GATE) op_.not_drained.insert(entered.node());
     if (entered.step() == v1::NODE_STEP_DRAIN) op_.not_drained.erase(entered.node());
     if (record.has_nodes_planned()) {
+      // A later plan replaces an earlier one.
+      if (record.has_nodes_planned()) op_.planned.clear();
       op_.planned.insert(record.nodes_planned().nodes().begin(), record.nodes_planned().nodes().end());
       // A task is done on nodes without an instance, too, and none comes there.
       const auto& holders = record.nodes_planned().instance_nodes();

@@ -41,7 +41,7 @@ absl::Time CibLeasesUndoneAt(const NodeRun& run, const Operation& operation) {
 
 // Returns true if a restart has evicted the node, which may then run with another configuration.
 bool IsRestartUnderWay(const NodeRun& run, const Operation& operation) {
-  return !operation.policy.changes_release() && IsChanged(operation, run.node);
+  return !operation.policy.changes_release() && !operation.policy.runs_task && IsChanged(operation, run.node);
 }
 
 StepResult ReturnHealthyNodeToRotation(const NodeRun& run, const HostView& host, absl::Time since,

@@ -70,8 +70,9 @@ const v1::HttpFact* FailedHealthCheck(const ClusterView& view, const v1::Resourc
 
 bool HasLeftCluster(const ClusterView& view, const std::string& node) {
   const HostView* const dc = DcView(view);
-  const v1::ClusterNodeFact* const member = dc == nullptr ? nullptr : FindMember(dc->report.cluster().nodes(), node);
-  return member != nullptr && (!member->online() || member->unclean());
+  if (dc == nullptr) return false;
+  const v1::ClusterNodeFact* const member = FindMember(dc->report.cluster().nodes(), node);
+  return member == nullptr || !member->online() || member->unclean();
 }
 
 // Returns true if a node has been started but not returned yet, and no load balancer is known to keep clients from it.
@@ -238,7 +239,14 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
   for (NodeComparison& comparison : comparisons_) {
     const HostView* const host = ConnectedNode(view, comparison.node());
     // A unit that has stopped is Pacemaker's business, which the engine's other checks follow.
-    const bool is_running = host != nullptr && UnitActive(*host, *resource) == v1::ANSWER_YES;
+    // After a reboot of its host, an instance is starting until it has passed its health check once.
+    if (HasLeftCluster(view, comparison.node())) {
+      returning_nodes_.insert(comparison.node());
+    } else if (host != nullptr && HttpHealthy(*host, *resource) == v1::ANSWER_YES) {
+      returning_nodes_.erase(comparison.node());
+    }
+    const bool is_running = host != nullptr && UnitActive(*host, *resource) == v1::ANSWER_YES &&
+                            !returning_nodes_.contains(comparison.node());
     comparison.AddHealth(is_running ? DescribeFailedCheck(FailedHealthCheck(view, *resource, comparison.node())) : "",
                          do_references_fail || site_condition_.problem().has_value(), now);
   }

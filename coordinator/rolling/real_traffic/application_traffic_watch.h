@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -121,6 +122,8 @@ class ApplicationTrafficWatch {
   absl::Time all_nodes_failed_at_ = absl::InfinitePast();
   // This is the last time at which a node in rotation was down, other than the one that was updated last.
   absl::Time other_node_failed_at_ = absl::InfinitePast();
+  // These updated nodes have left the cluster, and have not been healthy since.
+  std::set<std::string> returning_nodes_;
   absl::Time failing_peers_excused_until_ = absl::InfinitePast();
 
   std::map<std::string, NodePast> past_by_node_;

@@ -121,7 +121,9 @@ StepResult PutBrokenNodesFirst(const NodeRun& run, StepContext* context) {
   const bool are_all_at_gate =
       absl::c_all_of(group, [](const NodeRun* member) { return member->step == v1::NODE_STEP_GATE; });
   if (!are_all_at_gate || context->resource == nullptr) return StepResult::Done();
-  const absl::Time since = context->op.Since(run, v1::NODE_STEP_GATE);
+  // All nodes of the group go by the same reports, or each would undo the choice of the others.
+  absl::Time since = absl::InfinitePast();
+  for (const NodeRun* const member : group) since = std::max(since, context->op.Since(*member, v1::NODE_STEP_GATE));
   const absl::Time settled_at = since + TimeoutForOptionalReports(context->op.spec);
   // The choice waits for every host's health report, but only until `settled_at`. Returning Done meanwhile is safe: the
   // next step, `precheck`, polls for the reports and does not pass without them.

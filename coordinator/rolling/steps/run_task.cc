@@ -108,6 +108,11 @@ StepResult RenewTaskLeases(const NodeRun& run, StepContext* context) {
   StepResult all = StepResult::Waiting("the task to end");
   all.Merge(RenewLeasesOfServers(run, ended, context));
   if (context->dc == nullptr || ended.contains(CibLeaseId(operation.id, run.node))) return all;
+  // A node may have finished its task and lost its standby while its agent is away. A renewal would stop it under
+  // clients.
+  const bool may_serve_again = ConnectedNode(context->view, run.node) == nullptr && context->resource != nullptr &&
+                               HoldsInstance(context->dc->report.cluster(), *context->resource, run.node);
+  if (may_serve_again) return all;
   const std::string purpose = PurposeOn(operation, run.node, "renew-standby");
   const absl::Time due = NextStandbyRenewalAt(run, purpose, operation);
   context->WakeAt(due);
