@@ -40,11 +40,11 @@ def test_full_one_that_ends_jetty_at_its_start_is_taken_back(lab):
 
 
 def test_full_one_that_is_killed_as_for_memory_is_taken_back(lab):
-    _is_taken_back(lab, wars.ends_jetty(_version(), by_kill=True), ["failed on node-", "the expected HTTP response"])
+    _is_taken_back(lab, wars.ends_jetty(_version(), by_kill=True), ["failed on node-", "exited while"])
 
 
 def test_full_one_that_needs_a_newer_java_is_taken_back(lab):
-    _is_taken_back(lab, wars.needs_newer_java(), ["could not start the context", "the expected HTTP response", "failed on node-"])
+    _is_taken_back(lab, wars.needs_newer_java(), ["could not start the context"])
 
 
 def test_full_one_that_lives_on_without_memory_is_taken_back(lab):

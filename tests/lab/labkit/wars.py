@@ -137,7 +137,7 @@ def fails_if_exists(version: str, orders_fail: str, start_fails: str) -> bytes:
 
 def ends_jetty(version, after_s=0, by_kill=False):
     """The counter, with which the JVM ends `after_s` s after its start: it halts or, as for memory, is killed."""
-    end = 'new ProcessBuilder("kill", "-9", "" + ProcessHandle.current().pid()).start()' if by_kill \
+    end = 'new ProcessBuilder("sh", "-c", "kill -9 $PPID").start()' if by_kill \
         else "Runtime.getRuntime().halt(1)"
     later = (f"new Thread() {{ public void run() {{ try {{ Thread.sleep({after_s}000L); {end}; }} "
              "catch (Exception error) { } } }.start();")
