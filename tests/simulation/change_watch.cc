@@ -117,6 +117,7 @@ void ChangeWatch::OnSmokeTest(const std::string& node, bool is_trial, bool has_p
     ForgetTrials();
     for (auto& [name, state] : nodes_) state.needs_smoke_test = false;
   }
+  has_evidence_ |= !has_passed && !is_trial && nodes_[node].is_changed;
   if (!has_passed) return;
   NodeState& state = nodes_[node];
   state.has_passed_trial |= is_trial;
@@ -202,7 +203,8 @@ void ChangeWatch::OnSiteChanged() {
 
 // A time limit does not run while the coordinator, an agent or an answer is away (safety rule 17).
 bool ChangeWatch::IsWithdrawalPossible(const std::string& node) const {
-  constexpr absl::Duration kAnswerMayTake = absl::Seconds(20);
+  // The coordinator gives up on a request that was lost or hangs, and repeats it, within this time.
+  constexpr absl::Duration kAnswerMayTake = absl::Seconds(40);
   const bool is_connected =
       absl::c_all_of(world_->agents(), [](const auto& agent) { return agent.second->connected(); });
   if (world_->coordinator().dead() || !is_connected || world_->journal().room() != MemoryJournal::Room::kPlenty)
