@@ -43,6 +43,8 @@ void ChangeWatch::OnRecord(const v1::JournalRecord& record) {
   if (!record.milestone_reached().instance_went_to().empty() && record.milestone_reached().resource().empty()) {
     nodes_[record.milestone_reached().node()].is_spare |= AreAllInstancesPlaced();
   }
+  // A person has decided to take the node through another operation.
+  if (record.step_entered().step() == v1::NODE_STEP_ACT) worse_.erase(record.step_entered().node());
   const v1::StopRequested& stop = record.stop_requested();
   if (stop.code() == v1::RESULT_CODE_ALERT_FIRED) {
     has_evidence_ |= absl::c_any_of(nodes_, [](const auto& node) { return node.second.is_changed; });
