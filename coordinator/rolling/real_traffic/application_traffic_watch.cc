@@ -221,7 +221,10 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
     }
     ++in_rotation;
     const bool is_latest = !comparisons_.empty() && comparisons_.back().node() == node;
-    if (!is_latest && (failed != nullptr || HasLeftCluster(view, node))) other_node_failed_at_ = now;
+    // A node that loses its power also loses its agent, which shows before a new DC can report it.
+    const bool has_lost_agent = view.nodes.contains(node) && ConnectedNode(view, node) == nullptr;
+    const bool may_be_down = has_lost_agent || HasLeftCluster(view, node);
+    if (!is_latest && (failed != nullptr || may_be_down)) other_node_failed_at_ = now;
     old_nodes += role == NodeRole::kOld ? 1 : 0;
     if (failed == nullptr) continue;
     failing.push_back(node);
