@@ -77,8 +77,6 @@ bool HasRollbackBegun(const History& history) {
 void CheckFaultyReleaseServesNobody(const SimSetup& setup, const History& history,
                                     std::vector<std::string>* violations) {
   for (const HistoryEvent& event : history.events()) {
-    // These runs have no owner of held nodes, so the lease of a node expires after a pause.
-    if (event.record.has_operation_ended() && !HasRollbackBegun(history)) return;
     if (!setup.archive_is_faulty || event.kind != HistoryEvent::kServing || event.text != kSimNew) continue;
     violations->push_back(absl::StrCat("calm: ", event.host, " has clients with a release that fails its smoke test"));
   }

@@ -205,8 +205,7 @@ void ChangeWatch::OnSiteChanged() {
 
 // A time limit does not run while the coordinator, an agent or an answer is away (safety rule 17).
 bool ChangeWatch::IsWithdrawalPossible(const std::string& node) const {
-  // The coordinator gives up on a request that was lost or hangs, and repeats it, within this time.
-  constexpr absl::Duration kAnswerMayTake = absl::Seconds(40);
+  constexpr absl::Duration kAnswerMayTake = absl::Seconds(20);
   const bool is_connected =
       absl::c_all_of(world_->agents(), [](const auto& agent) { return agent.second->connected(); });
   if (world_->coordinator().dead() || !is_connected || world_->journal().room() != MemoryJournal::Room::kPlenty)

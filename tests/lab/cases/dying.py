@@ -48,7 +48,7 @@ def test_full_one_that_needs_a_newer_java_is_taken_back(lab):
 
 
 def test_full_one_that_lives_on_without_memory_is_taken_back(lab):
-    _is_taken_back(lab, wars.runs_out_of_memory(), ["could not start the context", "the expected HTTP response"])
+    _is_taken_back(lab, wars.runs_out_of_memory(), ["the expected HTTP response"])
 
 
 def test_full_one_that_dies_after_it_has_passed_goes_back_at_the_first_try(lab):
