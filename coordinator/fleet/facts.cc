@@ -170,6 +170,8 @@ v1::Answer HttpHealthy(const HostView& host, const v1::ResourceDescription& reso
   return fact == nullptr ? v1::ANSWER_UNSPECIFIED : fact->healthy();
 }
 
+bool SaysNotReady(const v1::HttpFact& http) { return http.status() == 503 && !http.is_servers_error_page(); }
+
 bool IsBalanced(const v1::ClusterDescription& description, const std::string& resource) {
   return FindBy(description.load_balancers(), &v1::LoadBalancerDescription::resource, resource) != nullptr;
 }

@@ -44,6 +44,8 @@ v1::Answer UnitActive(const HostView& host, const v1::ResourceDescription& resou
 // YES: every described port is bound by the unit itself.
 v1::Answer PortsBound(const HostView& host, const v1::ResourceDescription& resource);
 v1::Answer HttpHealthy(const HostView& host, const v1::ResourceDescription& resource);
+// An application says with a 503 that it is not ready yet. Jetty's own 503 means that no application has answered.
+bool SaysNotReady(const v1::HttpFact& http);
 
 // nullptr: not reported.
 const v1::PortFact* PortOf(const HostView& host, const v1::ResourceDescription& resource, uint32_t port);

@@ -86,7 +86,7 @@ bool IsAnyInstanceStarting(const ClusterView& view, const std::string& name) {
            const HostView& host = node.second;
            const v1::HttpFact* const http = HttpOf(host, *resource);
            return UnitOf(host, *resource) != nullptr && UnitActive(host, *resource) != v1::ANSWER_NO &&
-                  (http == nullptr || http->status() == 0 || (http->status() == 503 && !http->is_servers_error_page()));
+                  (http == nullptr || http->status() == 0 || SaysNotReady(*http));
          });
 }
 

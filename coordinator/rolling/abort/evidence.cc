@@ -107,10 +107,7 @@ bool IsSeenFailing(const NodeRun& run, const StopFacts& facts) {
     const Milestones& seen = SeenOf(run, application);
     if (!seen.instance_went_to.empty()) return false;
     // Another limit, such as that of a lease, may end a start that is still within its own deadline.
-    const bool has_answered =
-        seen.HasReached(v1::NODE_STEP_HTTP_READY) ||
-        (seen.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !seen.HasReached(v1::NODE_STEP_NOT_READY));
-    if (application.is_own && facts.operation.spec.has_start_deadline() && !has_answered) return false;
+    if (application.is_own && facts.operation.spec.has_start_deadline() && AwaitsFirstAnswer(run)) return false;
     return HasNotBecomeHealthy(seen, *host, *application.resource, facts) ||
            FailsCheckOfLoadBalancer(run, application, facts.view) ||
            DeniesReadinessForNext(run, *host, *application.resource);

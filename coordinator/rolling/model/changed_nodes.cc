@@ -13,6 +13,11 @@ bool IsChanged(const Operation& operation, const std::string& node) {
   return operation.policy.changes_nodes && operation.MayHaveRun(PurposeOn(operation, node, "act"));
 }
 
+bool AwaitsFirstAnswer(const NodeRun& run) {
+  const bool has_answered = run.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !run.HasReached(v1::NODE_STEP_NOT_READY);
+  return run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) && !has_answered && !run.HasReached(v1::NODE_STEP_HTTP_READY);
+}
+
 bool IsFailureFromBeforeTurn(const NodeRun& run, const v1::FailureFact& failure) {
   if (!run.audit_baseline.has_value()) return false;
   return absl::c_any_of(run.audit_baseline->failures(), [&failure](const v1::FailureFact& known) {

@@ -14,6 +14,9 @@ namespace jettyfleet {
 // Returns true if the operation may have switched the node's release, restarted it on purpose, or run a task there.
 bool IsChanged(const Operation& operation, const std::string& node);
 
+// Returns true if the node's unit is active, and its application has not answered yet or says that it is not ready.
+bool AwaitsFirstAnswer(const NodeRun& run);
+
 // Returns true if Pacemaker had this failed action on record before the node's turn.
 bool IsFailureFromBeforeTurn(const NodeRun& run, const v1::FailureFact& failure);
 

@@ -41,9 +41,6 @@ std::string NameOfWhatStarts(const Operation& operation) {
   return operation.policy.changes_release() ? "the previous release" : "the application";
 }
 
-// An application says with a 503 that it is not ready yet. Jetty's own 503 means that no application has answered.
-bool SaysNotReady(const v1::HttpFact& http) { return http.status() == 503 && !http.is_servers_error_page(); }
-
 // Returns true if the failed context is the one that the health check asks. The root context matches every path, so it
 // counts only if no other application has answered.
 bool ServesHealthCheck(const v1::FailedContext& failed, const std::string& health_path, const v1::HttpFact& http) {
@@ -136,9 +133,7 @@ StepResult CheckStartDeadline(const NodeRun& run, StepContext* context) {
 
 bool IsStillStarting(const NodeRun& run, const StepContext& context) {
   const Operation& operation = context.op;
-  if (!operation.spec.has_start_deadline() || !HasChangeInPlace(run, operation)) return false;
-  const bool has_answered = run.HasReached(v1::NODE_STEP_FIRST_ANSWER) && !run.HasReached(v1::NODE_STEP_NOT_READY);
-  return run.HasReached(v1::NODE_STEP_UNIT_ACTIVE) && !has_answered && !run.HasReached(v1::NODE_STEP_HTTP_READY);
+  return operation.spec.has_start_deadline() && HasChangeInPlace(run, operation) && AwaitsFirstAnswer(run);
 }
 
 absl::Time FirstStartDeadline(const NodeRun& run, const StepContext& context) {
