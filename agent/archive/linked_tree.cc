@@ -441,7 +441,7 @@ class LinkedTree final : public LinkedRelease {
                                     ", but only one of them is restarted and tested; give each a link of its own"));
   }
 
-  // This is no reason to refuse either, because an application may set its context path itself.
+  // A changing URL only gets a warning, because an application may set its context path itself.
   void RemarkOnChangingUrl() {
     if (request_.place.unit().empty()) return;
     const absl::StatusOr<UnitState> unit = places_.read_unit(request_.place.unit());

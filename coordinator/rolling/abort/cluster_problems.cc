@@ -87,8 +87,8 @@ void AddUnexpectedResourceFailures(const Operation& operation, const ClusterView
     const bool is_unrelated = IsOthersProbe(view, fact, failure) || IsOfOthers(operation, view, fact, failure);
     if (is_unrelated || absl::c_linear_search(expected, &failure)) continue;
     if (operation.policy.changes_nodes && IsFailureFromBeforeTurn(run, failure)) continue;
-    // A failure on the node itself is no reason to stop before it was taken out. After its change, the failures of its
-    // applications are evidence, which the stop conditions look for first.
+    // A failure on the node itself does not stop the operation before the node is taken out. After its change, the
+    // failures of its applications are evidence, which the stop conditions look for first.
     const bool is_fatal =
         failure.node() == run.node && !ActAttempts(operation, run).empty() && run.step <= v1::NODE_STEP_LEAVE;
     KeepFirst(DescribeFailure(failure), is_fatal ? &problems->fatal : &problems->elsewhere);

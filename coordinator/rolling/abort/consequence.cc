@@ -90,7 +90,7 @@ void Hold(const NodeRun& run, v1::QuarantineCause cause, const StopFacts& facts,
 
 // Returns true if a changed node has to stay away from clients although it has not failed itself. A node that is still
 // out is not returned with a change that has failed. The earlier ones keep their clients if a rollback is about to
-// reach them, or if there is no release that they could be cured of.
+// reach them, or if the operation has installed no new release.
 bool SharesFailure(const NodeRun& run, const Operation& operation, const v1::Consequence& consequence) {
   if (!IsChanged(operation, run.node)) return false;
   if (!run.entered.contains(v1::NODE_STEP_LB_READY)) return true;

@@ -99,7 +99,7 @@ bool DeniesReadinessForNext(const NodeRun& run, const HostView& host, const v1::
 
 bool IsSeenFailing(const NodeRun& run, const StopFacts& facts) {
   const HostView* const host = ConnectedNode(facts.view, run.node);
-  // A rollback may still pass after its deadline, so a short one is no evidence.
+  // A rollback may still pass after its deadline, so a node is not blamed for missing a very short one.
   const bool is_too_early =
       facts.operation.policy.tolerates_timeouts && facts.now - run.Entered(v1::NODE_STEP_RESTORE) < kTimeForFirstErrors;
   if (host == nullptr || is_too_early) return false;
