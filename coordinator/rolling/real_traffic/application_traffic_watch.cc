@@ -224,7 +224,10 @@ void ApplicationTrafficWatch::CompareHealth(const Operation& operation, const Cl
     // A node that loses its power also loses its agent, which shows before a new DC can report it.
     const bool has_lost_agent = view.nodes.contains(node) && ConnectedNode(view, node) == nullptr;
     const bool may_be_down = has_lost_agent || HasLeftCluster(view, node);
-    if (!is_latest && (failed != nullptr || may_be_down)) other_node_failed_at_ = now;
+    if (!is_latest && (failed != nullptr || may_be_down)) {
+      other_node_failed_at_ = now;
+      if (role == NodeRole::kUpdated) other_updated_node_failed_at_ = now;
+    }
     old_nodes += role == NodeRole::kOld ? 1 : 0;
     if (failed == nullptr) continue;
     failing.push_back(node);
@@ -469,7 +472,8 @@ void ApplicationTrafficWatch::CompareNodes(const Operation& operation, const Tra
     of_release.Add(comparison.EvidenceOnRelease(own->second.counts));
   }
   // The failures of one updated node that is down must not be added up against the one that was updated last.
-  if (kind == Peers::kOldNodes && release_.has_value() && !HasOtherNodeFailed())
+  const bool is_updated_node_down = compared_until_ < other_updated_node_failed_at_ + kTimeToCountFailures;
+  if (kind == Peers::kOldNodes && release_.has_value() && !is_updated_node_down)
     CompareReleases(operation, groups, of_release, common);
 }
 

@@ -122,6 +122,8 @@ class ApplicationTrafficWatch {
   absl::Time all_nodes_failed_at_ = absl::InfinitePast();
   // This is the last time at which a node in rotation was down, other than the one that was updated last.
   absl::Time other_node_failed_at_ = absl::InfinitePast();
+  // This is the same for the updated nodes alone.
+  absl::Time other_updated_node_failed_at_ = absl::InfinitePast();
   // These updated nodes have left the cluster, and have not been healthy since.
   std::set<std::string> returning_nodes_;
   absl::Time failing_peers_excused_until_ = absl::InfinitePast();

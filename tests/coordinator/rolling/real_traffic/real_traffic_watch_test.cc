@@ -264,6 +264,16 @@ TEST(RealTrafficWatch, EvidenceAddsUpOverNodesWithFewRequests) {
   EXPECT_LE(site.failed, 12);
 }
 
+TEST(RealTrafficWatch, EvidenceStillAddsUpWhileTheAgentOfAnOldNodeIsAway) {
+  ModelSite site({.nodes = 16, .requests_per_second = 2, .bake_seconds = 0, .respond = [](const ModelRequest& request) {
+                    return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
+                  }});
+  site.view.nodes[site.operation.instance_nodes.back()].connected = false;
+  site.RollOut();
+  EXPECT_THAT(site.Problem(), HasSubstr("the new release answered"));
+  EXPECT_LE(site.failed, 12);
+}
+
 TEST(RealTrafficWatch, ReleasesThatLackEachOthersFilesAreStoppedWithinSeconds) {
   bool are_both_in_rotation = false;
   ModelSite site({.requests_per_second = 15, .affinity = Affinity::kNone, .respond = [&](const ModelRequest& request) {
