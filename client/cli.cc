@@ -7,6 +7,7 @@
 #include <CLI/Formatter.hpp>
 #include <algorithm>
 #include <functional>
+#include <initializer_list>
 #include <sstream>
 #include <utility>
 
@@ -62,7 +63,7 @@ class CommandLine {
     Group("Manual maintenance");
     AddArchive();
     AddRollout();
-    Group("Archives and rollouts");
+    Group("Many clusters, and stored archives");
     AddDrill();
     AddSchedule();
     Group("Drills");
@@ -118,10 +119,10 @@ class CommandLine {
     if (settings_.output == Output::kJunit && !is_one(junit_)) {
       return FailUsage(
           console_,
-          "-o junit is supported only by check, drill show and rollout show; deploy and rollback have --junit FILE");
+          "-o junit is supported only by check, drill show and rollout show; the everyday commands have --junit FILE");
     }
     if (settings_.output == Output::kHtml && !is_one(html_)) {
-      return FailUsage(console_, "-o html is supported only by 'report', 'drill report' and 'rollout report'");
+      return FailUsage(console_, "-o html is supported only by 'report'");
     }
     if (app_.count("--certs") > 0) settings_.bundle.reset();
     if (NeedsSettings() && !settings_.bundle.has_value() && WithoutKeys(settings_.certs) != settings_.certs) {
@@ -211,7 +212,7 @@ class CommandLine {
   void AddComplete() {
     const auto run = [this](Session&, const Arguments&) {
       Completion completion = CompletionOf(app_, words_);
-      if (completion.asked != Asked::kNothing) AskForWords(completion.asked, &completion.words);
+      if (completion.asked != Asked::kNothing) AskForWords(&completion);
       const std::string typed = words_.empty() ? "" : words_.back();
       for (const std::string& word : completion.words) {
         if (absl::StartsWith(word, typed)) console_.out << Harmless(word) << "\n";
@@ -224,14 +225,14 @@ class CommandLine {
   }
 
   // Nobody who presses a key wants to wait, or to read an error.
-  void AskForWords(Asked asked, std::vector<std::string>* words) {
+  void AskForWords(Completion* completion) {
     std::ostringstream ignored;
     const Console quiet{ignored, ignored};
     settings_.timeout = absl::Milliseconds(800);
     Session session(settings_, quiet);
     if (session.Open() != kExitYes) return;
-    const std::vector<std::string> found = KnownWords(session, asked);
-    words->insert(words->end(), found.begin(), found.end());
+    const std::vector<std::string> found = KnownWords(session, completion->asked, completion->cluster);
+    completion->words.insert(completion->words.end(), found.begin(), found.end());
   }
 
   void AddGlobalOptions() {
@@ -250,7 +251,7 @@ class CommandLine {
                                      {"html", Output::kHtml}};
     AddChoiceOption(app_, "-o,--output",
                     "Output format: text (alias: table), json, junit (check, drill show and rollout show only) or html "
-                    "(the three report commands only)",
+                    "(report only)",
                     outputs, [this](Output output) { settings_.output = output; });
     AddDurationOption(app_, "--timeout", "Maximum time to wait for a response, such as 10s",
                       [this](absl::Duration timeout) { settings_.timeout = timeout; });
@@ -328,19 +329,52 @@ class CommandLine {
                      &given_, &deploy_);
     const auto back = [this](Session& session, const Arguments& given) { return RunRollback(session, given, deploy_); };
     AddRollbackOptions(*Add(app_, "rollback", "Roll back to the previous release", back), &given_, &deploy_);
+    const auto patch = [this](Session& session, const Arguments& given) { return RunPatch(session, given, deploy_); };
+    AddPatchOptions(
+        *Add(app_, "patch", "Install the system's updates on one node at a time, and reboot it if needed", patch),
+        &given_, &deploy_);
+    const auto restart = [this](Session& session, const Arguments& given) {
+      return RunRestart(session, given, deploy_);
+    };
+    AddRestartOptions(*Add(app_, "restart", "Restart Jetty on one node at a time", restart), &given_, &deploy_);
     CLI::App* const releases =
         AddAboutCluster(app_, "releases", "Show what runs where, since when, and what came before", RunReleases,
                         "Only this cluster (default: all clusters)");
     AddSelector(releases)->excludes("cluster");
+    releases->add_flag("--history", given_.with_history, "List the earlier releases and failed deployments too");
     CLI::App* const status = AddAboutCluster(
         app_, "status",
         "Show the state of each node in a cluster; without CLUSTER, show the ten least healthy clusters", RunStatus);
-    status->add_flag("--plugin", given_.as_plugin,
-                     "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
+    status->add_flag("--plugin", given_.as_plugin, "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
+    CLI::App* const watch =
+        Add(app_, "watch", "Follow a deployment, patch night, restart or drill to its end", RunWatch);
+    watch->add_option("id", given_.id, "The operation's ID (default: the newest)");
+    AddClusterOption(watch);
+    AddReport();
     const auto set_up = [this](Session& session, const Arguments&) { return RunSetup(session, setup_); };
     AddSetupOptions(*AddLocal(app_, "setup",
                               "Install jettyfleet on a Pacemaker cluster over ssh, and write its description", set_up),
                     &setup_);
+  }
+
+  void AddReport() {
+    const auto run = [](Session& session, const Arguments& given) {
+      return given.since.empty() ? RunDrillReport(session, given) : RunYear(session, given);
+    };
+    CLI::App* const report =
+        Add(app_, "report", "Show the details of an operation, or with --since a report of a period for auditors", run);
+    CLI::Option* const id = report->add_option("id", given_.id, "The operation's ID (default: the newest)");
+    AddClusterOption(report);
+    CLI::Option* const since =
+        report->add_option("--since", given_.since, "First day: a date (2026-01-01), or how long ago (90d)");
+    since->excludes(id)->excludes("--cluster");
+    report->add_option("--until", given_.until, "Last day (default: today)")->needs(since);
+    html_.push_back(report);
+  }
+
+  // These commands do what an everyday one does.
+  static void MarkAsEarlierNames(CLI::App& family, std::initializer_list<const char*> names) {
+    for (const char* const name : names) family.get_subcommand(name)->group(kEarlierNamesGroup);
   }
 
   void AddReadCommands() {
@@ -368,11 +402,6 @@ class CommandLine {
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
     AddClusterOption(shown);
-    CLI::App* const year = Add(
-        app_, "report", "Print a report for auditors on the drills, patch nights and rollouts in a period", RunYear);
-    year->add_option("--since", given_.since, "First day: a date (2026-01-01), or how long ago (90d)")->required();
-    year->add_option("--until", given_.until, "Last day (default: today)");
-    html_.push_back(year);
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
     CLI::App* const test = Add(access, "test", "Show what a user may do on each cluster", RunAccessTest);
     test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");
@@ -453,7 +482,9 @@ class CommandLine {
     CLI::Option* const stored = describe->add_flag(
         "--stored", given_.stored, "Print the stored description instead of the cluster's current state");
     stored->excludes(files);
-    describe->add_option("--url", given_.url, "A URL that your clients use (default: from HAProxy's configuration)")
+    describe
+        ->add_option("--url", given_.url,
+                     "A URL that your clients use (default: from the load balancer's configuration)")
         ->excludes(stored)
         ->excludes(files);
     CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
@@ -469,8 +500,10 @@ class CommandLine {
 
   void AddUndo() {
     CLI::App* const abort =
-        Add(app_, "abort", "Stop a drill, rollout, apply or route change, and put its nodes back in service", RunAbort);
-    abort->add_option("id", given_.id, "The operation's id, as shown by status")->required();
+        Add(app_, "abort",
+            "Stop an operation and put its nodes back in service; to stop a deployment, prefer 'rollback'", RunAbort);
+    abort->add_option("id", given_.id,
+                      "The operation's id, as shown by status (default: the running drill or rollout)");
     AddClusterOption(abort);
     AddWhy(abort, true);
     CLI::App* const restore = AddAboutCluster(
@@ -517,6 +550,7 @@ class CommandLine {
                         "The earlier drill's id (default: the previous one of the same kind)");
     compare->add_option("id", given_.id, "The later drill's id (default: the newest)");
     AddClusterOption(compare);
+    MarkAsEarlierNames(drill, {"watch", "abort", "report"});
   }
 
   void AddDrillStart(CLI::App* start) {
@@ -643,7 +677,8 @@ class CommandLine {
   }
 
   void AddRollout() {
-    CLI::App& rollout = AddFamily(app_, "rollout", "Deploy a release, restart or patch, one node at a time");
+    CLI::App& rollout =
+        AddFamily(app_, "rollout", "Deploy or patch many clusters in waves, or deploy several archives together");
     AddRolloutStart(AddAboutCluster(
         rollout, "plan", "Show the order in which nodes would be updated, without changing anything", RunRolloutPlan));
     CLI::App* const start = AddAboutCluster(rollout, "start", "Start a rollout and follow it", RunRolloutStart);
@@ -651,7 +686,7 @@ class CommandLine {
     AddWhy(start, false);
     AddDetach(start);
     AddWait(start);
-    start->add_flag("--dry-run", given_.dry_run, "Do what 'rollout plan' does, and change nothing");
+    start->add_flag("--dry-run", given_.dry_run, "Show the order in which nodes would be updated, and change nothing");
     AddAboutCluster(rollout, "list", "List the rollouts of all clusters", RunRolloutList);
     AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
     AddShowOptions(AddAboutRollout(rollout, "show", "Show a rollout's progress, node by node", RunDrillShow));
@@ -676,6 +711,7 @@ class CommandLine {
         "Return the nodes to service without a smoke test; use it if the previous release cannot pass the test");
     AddWhy(back, false);
     AddDetach(back);
+    MarkAsEarlierNames(rollout, {"plan", "history", "report", "watch", "abort"});
   }
 
   void AddRolloutStart(CLI::App* command) {

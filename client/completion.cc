@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
 #include "client/options.h"
+#include "common/settings_file.h"
 
 namespace jettyfleet {
 namespace {
@@ -41,9 +42,9 @@ const CLI::Option* Positional(const CLI::App* command, std::size_t number) {
 
 Completion ValuesOf(const CLI::Option* option) {
   static const auto* const asked = new std::map<std::string, Asked>{
-      {"cluster", Asked::kClusters}, {"node", Asked::kNodes},    {"nodes", Asked::kNodes},
-      {"canary", Asked::kNodes},     {"id", Asked::kOperations}, {"before", Asked::kOperations},
-      {"archive", Asked::kArchives}};
+      {"cluster", Asked::kClusters}, {"node", Asked::kNodes},       {"nodes", Asked::kNodes},
+      {"canary", Asked::kNodes},     {"id", Asked::kOperations},    {"before", Asked::kOperations},
+      {"archive", Asked::kArchives}, {"to", Asked::kServedVersions}};
   Completion completion;
   if (option == nullptr) return completion;
   // CLI11 writes what a value may be into its type: "TEXT:{text,json}".
@@ -96,8 +97,10 @@ Completion CompletionOf(const CLI::App& app, const std::vector<std::string>& wor
   const CLI::App* command = &app;
   const CLI::Option* waiting = nullptr;  // for its value
   std::size_t positionals = 0;
+  std::string cluster;
   for (std::size_t i = 0; i + 1 < words.size(); ++i) {
     if (waiting != nullptr) {
+      if (ValuesOf(waiting).asked == Asked::kClusters) cluster = words[i];
       waiting = nullptr;
     } else if (absl::StartsWith(words[i], "-")) {
       const CLI::Option* const option = FindOption(command, words[i]);
@@ -107,14 +110,20 @@ Completion CompletionOf(const CLI::App& app, const std::vector<std::string>& wor
       command = below;
       positionals = 0;
     } else {
+      if (ValuesOf(Positional(command, positionals)).asked == Asked::kClusters) cluster = words[i];
       ++positionals;
     }
   }
-  if (waiting != nullptr) return ValuesOf(waiting);
+  if (waiting != nullptr) {
+    Completion values = ValuesOf(waiting);
+    values.cluster = cluster;
+    return values;
+  }
   if (!words.empty() && absl::StartsWith(words.back(), "-")) return {OptionsOf(command)};
   Completion completion = ValuesOf(Positional(command, positionals));
   for (const CLI::App* const below : command->get_subcommands({})) {
-    if (!below->get_name().empty() && !below->get_group().empty()) completion.words.push_back(below->get_name());
+    const bool is_offered = !below->get_group().empty() && below->get_group() != kEarlierNamesGroup;
+    if (!below->get_name().empty() && is_offered) completion.words.push_back(below->get_name());
   }
   return completion;
 }
@@ -139,7 +148,10 @@ std::string SuggestCommand(const CLI::App& parent, const std::string& word) {
       {"ls", "list"},           {"ls", "clusters"},     {"list", "releases"}, {"history", "releases"},
       {"versions", "releases"}, {"revert", "rollback"}, {"undo", "rollback"}, {"revoke", "deny"},
       {"status", "show"},       {"stop", "abort"},      {"cancel", "abort"},  {"continue", "resume"},
-      {"promote", "resume"}};
+      {"promote", "resume"},    {"reboot", "patch"},    {"update", "patch"},  {"upgrade", "patch"},
+      {"follow", "watch"}};
+  const bool asks_to_go_on = word == "continue" || word == "promote" || word == "resume";
+  if (asks_to_go_on && FindCommand(&parent, "deploy") != nullptr) return "deploy --continue";
   const auto [first, end] = synonyms->equal_range(word);
   for (auto synonym = first; synonym != end; ++synonym) {
     if (FindCommand(&parent, synonym->second) != nullptr) return synonym->second;

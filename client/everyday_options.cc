@@ -1,4 +1,4 @@
-// Declares the options of `setup`, `deploy` and `rollback`.
+// Declares the options of `setup`, `deploy`, `rollback`, `patch` and `restart`.
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
 #include <set>
@@ -11,6 +11,29 @@ namespace {
 
 void AddJunitFile(CLI::App& command, DeployArguments* deploy) {
   command.add_option("--junit", deploy->junit, "Also write the result to this file, as JUnit XML");
+}
+
+// The help shows the usual options, and leaves the rest to that of `rollout start`.
+void HideOptionsExcept(CLI::App& command, const std::set<std::string>& usual) {
+  for (CLI::Option* const option : command.get_options()) {
+    const std::string name = option->get_single_name();
+    option->group(name == "help" || usual.contains(name) ? "Options" : "");
+  }
+}
+
+void AddWaitForTurn(CLI::App& command, DeployArguments* deploy) {
+  AddDurationOption(command, "--wait", "Maximum time to wait for earlier operations on the cluster (default 15m)",
+                    [deploy](absl::Duration time) { deploy->wait = time; });
+}
+
+void AddNodeWorkOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
+  AddClusterArgument(command, &arguments->cluster);
+  command.add_option("--why", arguments->why, "The reason, for the journal");
+  CLI::Option* const continues =
+      command.add_flag("--continue", deploy->continues, "Continue after a pause, and follow it to its end");
+  command.add_flag("--dry-run", arguments->dry_run, "Show the plan, but change no node")->excludes(continues);
+  AddWaitForTurn(command, deploy);
+  AddJunitFile(command, deploy);
 }
 
 }  // namespace
@@ -36,10 +59,7 @@ void AddArchiveOptions(CLI::App& command, Arguments* arguments) {
 
 void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
   AddDeploymentOptions(command, arguments);
-  // The help shows the usual options, and leaves the rest to that of `rollout start`.
-  const std::set<std::string> usual = {"help", "canary", "pause-after-canaries", "no-canary", "bake", "resource"};
-  for (CLI::Option* const option : command.get_options())
-    option->group(usual.contains(option->get_single_name()) ? "Options" : "");
+  HideOptionsExcept(command, {"canary", "pause-after-canaries", "no-canary", "bake", "resource"});
   command.add_option(
       "file", arguments->file,
       "A WAR, a jar, a tree as tar or zip, a configuration directory, or the NAME:VERSION of a stored archive");
@@ -53,15 +73,15 @@ void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* 
   command.add_flag("--dry-run", arguments->dry_run, "Upload the file and show the plan, but change no node")
       ->excludes(continues);
   command.add_flag("--despite-blackout", deploy->despite_blackout, "Deploy even on a day that the description blocks");
-  AddDurationOption(command, "--wait", "Maximum time to wait for earlier operations on the cluster (default 15m)",
-                    [deploy](absl::Duration time) { deploy->wait = time; });
+  AddWaitForTurn(command, deploy);
   AddJunitFile(command, deploy);
 }
 
 void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
   AddClusterArgument(command, &arguments->cluster);
-  command.add_option("--to", deploy->to,
-                     "The version or checksum to roll back to (default: the one before the latest deployment)");
+  CLI::Option* const to = command.add_option(
+      "--to", deploy->to, "The version or checksum to roll back to (default: the one before the latest deployment)");
+  command.add_option("--id", arguments->id, "Undo the deployment with this ID (default: the latest)")->excludes(to);
   command.add_option("--resource", arguments->resource, "The resource; optional if only one has deployments");
   command.add_flag("--force", arguments->force,
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
@@ -70,6 +90,19 @@ void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments
       "Return the nodes to service without a smoke test; use it if the previous release cannot pass the test");
   command.add_option("--why", arguments->why, "The reason, for the journal");
   AddJunitFile(command, deploy);
+}
+
+void AddPatchOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
+  AddPatchSpecOptions(command, arguments);
+  HideOptionsExcept(command, {"node", "only-reboot", "reboot", "task"});
+  AddNodeWorkOptions(command, arguments, deploy);
+  command.add_flag("--despite-blackout", deploy->despite_blackout, "Patch even on a day that the description blocks");
+}
+
+void AddRestartOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
+  AddRestartSpecOptions(command, arguments);
+  HideOptionsExcept(command, {"node", "resource"});
+  AddNodeWorkOptions(command, arguments, deploy);
 }
 
 void AddSetupOptions(CLI::App& command, SetupArguments* setup) {
@@ -82,7 +115,8 @@ void AddSetupOptions(CLI::App& command, SetupArguments* setup) {
   command.add_option("--lb", setup->balancers, "The hosts that run the load balancer, which may be nodes too")
       ->delimiter(',')
       ->allow_extra_args(false);
-  command.add_option("--url", setup->url, "A URL that your clients use (default: from HAProxy's configuration)");
+  command.add_option("--url", setup->url,
+                     "A URL that your clients use (default: from the load balancer's configuration)");
   command
       .add_option("--packages", setup->packages,
                   "The directory with the .deb or .rpm files; without them, the hosts use their repositories")

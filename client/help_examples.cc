@@ -14,6 +14,7 @@ constexpr char kIntroduction[] = R"(
 
   jettyfleet deploy app.war      deploys a release, node by node
   jettyfleet rollback            goes back to the previous release
+  jettyfleet patch               updates and reboots the nodes, one by one
   jettyfleet releases            shows what runs where
   jettyfleet status              shows how the nodes are
   jettyfleet help COMMAND        explains a command, with an example
@@ -23,7 +24,10 @@ constexpr char kIntroduction[] = R"(
 constexpr const char* kExamples[] = {
     "deploy target/app-1.4.2.war",
     "rollback --to 1.4.1",
-    "releases",
+    "patch --node node-02 --why 'January updates'",
+    "restart blue",
+    "releases --history",
+    "watch",
     "status blue",
     "setup blue --nodes node-01,node-02,node-03 --lb lb-01",
     "clusters -l env=prod",
@@ -32,7 +36,7 @@ constexpr const char* kExamples[] = {
     "events blue --since 2h",
     "evidence list blue",
     "evidence show ID",
-    "report --since 2026-01-01",
+    "report -o html",
     "access test alice",
     "ui",
     "check blue --all",
@@ -57,7 +61,7 @@ constexpr const char* kExamples[] = {
     "archive list app",
     "archive remove app 1.3.0",
     "rollout plan --archive app:1.4.2",
-    "rollout start --task os-update",
+    "rollout start -l env=prod --archive app:1.4.2 --waves 1,25%,100%",
     "rollout list blue",
     "rollout history blue",
     "rollout show --cluster blue",
@@ -107,8 +111,12 @@ CLI::App* CommandOfExample(CLI::App* command, const std::string& example) {
 
 void AddExamples(CLI::App& app) {
   app.description(app.get_description() + kIntroduction);
-  CLI::App* const deploy = app.get_subcommand("deploy");
-  deploy->footer(absl::StrCat("The options of 'rollout start' for one cluster work too.\n\n", deploy->get_footer()));
+  for (const char* const name : {"deploy", "patch", "restart"}) {
+    CLI::App* const command = app.get_subcommand(name);
+    command->footer(
+        absl::StrCat("The time limits and budgets of 'rollout start' work too, such as --drain-deadline.\n\n",
+                     command->get_footer()));
+  }
   for (const char* const example : kExamples) {
     CLI::App* const command = CommandOfExample(&app, example);
     command->footer(absl::StrCat("Example: jettyfleet ", example, "\n\n", command->get_footer()));

@@ -83,16 +83,17 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
 
 void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
   AddDurationOption(start, "--lease",
-                    "Maximum time a node is held out of service, even if jettyfleet is down (default 2m30s, or longer "
+                    "Maximum time a node is held out of service, even if jettyfleet is down (default 3m, or longer "
                     "if draining, stopping and starting may need more time; 2m for an injected fault)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
   AddDurationOption(start, "--drain-deadline",
-                    "Maximum time to wait for connections to close while the server is draining, and again while it is "
-                    "in maintenance (default 20s, or longer with --drain-min and --drain-idle)",
+                    "Maximum time for each of the two phases of a drain; open requests get twice this time to finish "
+                    "(default 20s, or longer with --drain-min and --drain-idle)",
                     [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
-  AddDurationOption(start, "--drain-idle", "Drain until the server has received no request for this long",
+  AddDurationOption(start, "--drain-idle",
+                    "Drain until the server has received no request for this long; not with nginx or a check port",
                     [spec](absl::Duration value) { *spec->mutable_drain_idle() = ToProto(value); });
   AddDurationOption(start, "--step-deadline",
                     "Maximum time for each step that has no time limit of its own (default 1m; longer if the "
@@ -191,6 +192,28 @@ CLI::Option* AddTarget(CLI::App& command, v1::RolloutSpec* rollout) {
       "description specifies the path");
 }
 
+CLI::Option* AddTaskName(CLI::App& command, v1::RolloutSpec* rollout, const char* what) {
+  return command.add_option_function<std::string>(
+      "--task", [rollout](const std::string& name) { SetTask(name, rollout); }, what);
+}
+
+// Returns the option --reboot.
+CLI::Option* AddTaskLimits(CLI::App& command, v1::RolloutSpec* rollout) {
+  const Choices<v1::RebootPolicy> reboots = {{"always", v1::REBOOT_POLICY_ALWAYS},
+                                             {"if-needed", v1::REBOOT_POLICY_IF_NEEDED},
+                                             {"never", v1::REBOOT_POLICY_NEVER}};
+  CLI::Option* const reboot = AddChoiceOption(
+      command, "--reboot", "After the task, reboot the node: if-needed, always or never (default if-needed)", reboots,
+      [rollout](auto policy) { rollout->mutable_task()->set_reboot(policy); });
+  AddDurationOption(
+      command, "--task-limit",
+      "Maximum time for the task on each node; if it is exceeded, the rollout fails but the task keeps running "
+      "(default 1h)",
+      [rollout](absl::Duration value) { *rollout->mutable_task()->mutable_time_limit() = ToProto(value); },
+      BareNumber::kRefused);
+  return reboot;
+}
+
 void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
   CLI::Option* const archive =
       command
@@ -202,8 +225,8 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
   CLI::Option* const restart = command.add_flag_callback(
       "--restart", [rollout] { rollout->set_restart_only(true); },
       "Restart the instances one by one, without deploying a release");
-  CLI::Option* const task = command.add_option_function<std::string>(
-      "--task", [rollout](const std::string& name) { SetTask(name, rollout); },
+  CLI::Option* const task = AddTaskName(
+      command, rollout,
       "Task from /etc/jettyfleet/tasks.d, such as os-update, to run on each node while its cluster services are "
       "stopped");
   archive->excludes(restart)->excludes(task);
@@ -214,19 +237,7 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
       throw CLI::RequiredError("--archive, --restart or --task");
     }
   });
-  const Choices<v1::RebootPolicy> reboots = {{"always", v1::REBOOT_POLICY_ALWAYS},
-                                             {"if-needed", v1::REBOOT_POLICY_IF_NEEDED},
-                                             {"never", v1::REBOOT_POLICY_NEVER}};
-  AddChoiceOption(command, "--reboot",
-                  "After the task, reboot the node: if-needed, always or never (default if-needed)", reboots,
-                  [rollout](auto policy) { rollout->mutable_task()->set_reboot(policy); })
-      ->needs(task);
-  AddDurationOption(
-      command, "--task-limit",
-      "Maximum time for the task on each node; if it is exceeded, the rollout fails but the task keeps running "
-      "(default 1h)",
-      [rollout](absl::Duration value) { *rollout->mutable_task()->mutable_time_limit() = ToProto(value); },
-      BareNumber::kRefused);
+  AddTaskLimits(command, rollout)->needs(task);
   AddTarget(command, rollout)->excludes(restart);
 }
 
@@ -289,7 +300,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
       "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
-      "Pause once the canaries are serving (default: one canary), until `deploy --continue` or `rollout resume`");
+      "Pause once the canaries are serving (default: one canary), until you repeat the command with --continue");
   command
       .add_flag_callback(
           "--no-canary", [spec] { spec->mutable_rollout()->set_without_canaries(true); },
@@ -315,8 +326,8 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(command, "--on-failure",
                   "What to do if the rollout fails. rollback: roll back all changed nodes "
-                  "(default if an updated node has failed); pause: keep the changes until `rollout resume` or `rollout "
-                  "rollback` (default for any other cause); stop: keep the "
+                  "(default if an updated node has failed); pause: keep the changes until you continue or roll "
+                  "back (default for any other cause); stop: keep the "
                   "changes and end the rollout (default if a task has failed)",
                   ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
   const Choices<v1::SmokeTestMode> modes = {
@@ -376,6 +387,21 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments) {
 
 void AddDeploymentOptions(CLI::App& command, Arguments* arguments) {
   AddTarget(command, arguments->rollout.mutable_rollout());
+  AddHowToRollOut(command, &arguments->rollout);
+}
+
+void AddRestartSpecOptions(CLI::App& command, Arguments* arguments) { AddHowToRollOut(command, &arguments->rollout); }
+
+void AddPatchSpecOptions(CLI::App& command, Arguments* arguments) {
+  v1::RolloutSpec* const rollout = arguments->rollout.mutable_rollout();
+  CLI::Option* const task =
+      AddTaskName(command, rollout, "Run this program from /etc/jettyfleet/tasks.d instead of installing updates");
+  command
+      .add_flag_callback(
+          "--only-reboot", [rollout] { SetTask("reboot", rollout); },
+          "Install nothing, and reboot the nodes that need it; with --reboot always, all of them")
+      ->excludes(task);
+  AddTaskLimits(command, rollout);
   AddHowToRollOut(command, &arguments->rollout);
 }
 

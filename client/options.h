@@ -50,6 +50,9 @@ void AddRolloutOptions(CLI::App& command, Arguments* arguments);
 
 // Adds those of them that a rollout of one archive to one cluster has, for `deploy`.
 void AddDeploymentOptions(CLI::App& command, Arguments* arguments);
+// These two do the same for `restart` and `patch`.
+void AddRestartSpecOptions(CLI::App& command, Arguments* arguments);
+void AddPatchSpecOptions(CLI::App& command, Arguments* arguments);
 
 // Adds the options that say how a file is stored, for `archive push` and `deploy`.
 void AddArchiveOptions(CLI::App& command, Arguments* arguments);
@@ -57,6 +60,8 @@ void AddArchiveOptions(CLI::App& command, Arguments* arguments);
 // These add all options of the command that they are named after.
 void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
 void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
+void AddPatchOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
+void AddRestartOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy);
 void AddSetupOptions(CLI::App& command, SetupArguments* setup);
 
 // Adds the cluster's name, which may be a positional argument or follow --cluster.
@@ -75,6 +80,8 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
 struct Completion {
   std::vector<std::string> words;
   Asked asked = Asked::kNothing;
+  // This is the cluster that the command line has named so far, if any.
+  std::string cluster;
 };
 
 // `words` are those behind the program's name; the last one is being typed, and may be empty. Pure: walks the options

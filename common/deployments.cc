@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/hints.h"
 #include "common/operation_name.h"
 
 namespace jettyfleet {
@@ -61,9 +62,8 @@ absl::StatusOr<std::string> ChooseDeploymentToRollBack(const v1::ListOperationsR
     }
     if (!MayHaveReplacedARelease(*report)) continue;
     if (already_undone.empty()) return report->id();
-    return absl::FailedPreconditionError(
-        absl::StrCat(already_undone, "; to undo the deployment before it too, run 'jettyfleet rollout rollback ",
-                     report->id(), "'"));
+    return absl::FailedPreconditionError(absl::StrCat(already_undone, "; to undo the deployment before it too, run '",
+                                                      RollbackByIdCommand(report->id()), "'"));
   }
   return absl::FailedPreconditionError(
       already_undone.empty() ? "there is nothing to roll back to: no deployment that replaced a release is in effect"

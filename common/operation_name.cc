@@ -9,20 +9,14 @@ namespace {
 struct Kind {
   absl::string_view letters;  // that the id begins with, before its first dash
   absl::string_view name;
-  absl::string_view watch;  // empty: it has no picture of its own
+  bool has_report = false;
 };
 
 constexpr Kind kKinds[] = {
-    {"d", "drill", "jettyfleet drill watch "},
-    {"ro", "rollout", "jettyfleet rollout watch "},
-    {"fd", "drill", "jettyfleet drill watch "},
-    {"fr", "rollout", "jettyfleet rollout watch "},
-    {"a", "apply", ""},
-    {"rt", "route change", ""},
-    {"rs", "restore", ""},
-    {"r", "recovery", ""},
+    {"d", "drill", true}, {"ro", "rollout", true}, {"fd", "drill", true}, {"fr", "rollout", true},
+    {"a", "apply"},       {"rt", "route change"},  {"rs", "restore"},     {"r", "recovery"},
 };
-constexpr Kind kUnknownKind = {"", "operation", ""};
+constexpr Kind kUnknownKind = {"", "operation"};
 
 const Kind& KindOf(absl::string_view id) {
   const absl::string_view letters = id.substr(0, id.find('-'));
@@ -41,8 +35,7 @@ bool IsRouteChange(absl::string_view id) { return KindOf(id).letters == "rt"; }
 absl::string_view OperationKindOf(absl::string_view id) { return KindOf(id).name; }
 
 std::string FollowCommand(absl::string_view cluster, absl::string_view id) {
-  const absl::string_view watch = KindOf(id).watch;
-  if (!watch.empty()) return absl::StrCat(watch, id);
+  if (KindOf(id).has_report) return absl::StrCat("jettyfleet watch ", id);
   return absl::StrCat("jettyfleet events ", cluster, cluster.empty() ? "" : " ", "--follow");
 }
 

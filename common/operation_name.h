@@ -20,7 +20,7 @@ bool IsRouteChange(absl::string_view id);
 // "drill", "rollout", "apply", "route change", "restore", "recovery"; "operation" for what this program does not know.
 absl::string_view OperationKindOf(absl::string_view id);
 
-// "jettyfleet drill watch ID"; of what has no picture of its own, the events of its cluster (empty: of all).
+// "jettyfleet watch ID"; of what has no picture of its own, the events of its cluster (empty: of all).
 std::string FollowCommand(absl::string_view cluster, absl::string_view id);
 
 // "jettyfleet abort ID --why REASON".

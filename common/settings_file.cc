@@ -122,7 +122,13 @@ class FullHelp : public CLI::Formatter {
   }
 
   std::string make_subcommands(const CLI::App* command, CLI::AppFormatMode mode) const override {
-    if (mode != CLI::AppFormatMode::All) return Formatter::make_subcommands(command, mode);
+    if (mode != CLI::AppFormatMode::All) {
+      std::string listed = Formatter::make_subcommands(command, mode);
+      const std::size_t begin = listed.find(absl::StrCat("\n", kEarlierNamesGroup, ":\n"));
+      if (begin == std::string::npos) return listed;
+      const std::size_t end = listed.find("\n\n", begin);
+      return listed.erase(begin, end == std::string::npos ? end : end + 1 - begin);
+    }
     std::string text;
     for (const CLI::App* const below : command->get_subcommands({})) {
       if (!below->get_group().empty()) text += "\n" + make_expanded(below);

@@ -22,6 +22,9 @@ std::shared_ptr<CLI::Config> SettingsFormatter(const CLI::App& app, absl::Span<c
 // Adds --help-all to `app`, and its form. Before subcommands are added, which take it over.
 void AddFullHelp(CLI::App& app);
 
+// Commands in this group have an everyday equivalent. They keep working, but only --help-all lists them.
+inline constexpr char kEarlierNamesGroup[] = "Earlier names";
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COMMON_SETTINGS_FILE_H_

@@ -7,6 +7,8 @@
 namespace jettyfleet {
 
 std::string DescribeUnitFailure(const v1::UnitFailure& failure) {
+  if (failure.failed_requests())
+    return absl::StrCat(failure.unit(), " was running, but did worse than the other nodes");
   if (failure.health_status() != 0) {
     return absl::StrCat(failure.unit(), " was running, but failed its health check with status ",
                         failure.health_status());

@@ -18,6 +18,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/file.h"
+#include "common/hints.h"
 #include "common/log.h"
 #include "common/render/fleet_views.h"
 #include "common/tls/caller.h"
@@ -40,6 +41,7 @@
 #include "coordinator/notice/notices.h"
 #include "coordinator/probe/alert_query.h"
 #include "coordinator/probe/http_traffic_probe.h"
+#include "coordinator/releases/deployments.h"
 #include "coordinator/releases/differences.h"
 #include "coordinator/releases/release_names.h"
 #include "coordinator/rolling/report/operation_news.h"
@@ -181,12 +183,18 @@ class Parts final : public Coordinator {
       input->shared_directory = directories_.Against(operation);
     });
     operations_.set_version_source(std::bind_front(&ReleaseNames::ChangeOf, &versions_));
-    fleet_.set_status_filler([this](const ClusterView& view, v1::ClusterStatus* status) {
-      status->set_operation_paused(operations_.IsPaused(view.cluster));
-      for (v1::Wait& wait : operations_.CurrentWaits(view.cluster)) *status->add_waits() = std::move(wait);
-      versions_.FillDeployedVersions(view, status);
-      versions_.FillReleases(view, status);
-    });
+    fleet_.set_status_filler(
+        [this](const v1::GetStatusRequest& request, const ClusterView& view, v1::ClusterStatus* status) {
+          if (const Operation* const paused = operations_.FindPaused(view.cluster)) {
+            status->set_operation_paused(true);
+            *status->mutable_next() =
+                MakeStep(ContinueCommand(paused->spec, paused->id, HintUse::kNow), "continues with the next node");
+          }
+          for (v1::Wait& wait : operations_.CurrentWaits(view.cluster)) *status->add_waits() = std::move(wait);
+          versions_.FillDeployedVersions(view, status);
+          versions_.FillReleases(view, status);
+          if (request.with_history()) versions_.FillHistories(view, status);
+        });
     applies_.set_follower(
         {.described = [this](const std::string& cluster) { schedules_.OnDescribed(cluster); },
          .changed = [this](const std::string& cluster, const std::string& id) { schedules_.OnApplied(cluster, id); }});

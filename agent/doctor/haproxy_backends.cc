@@ -23,7 +23,10 @@ bool WaitsForDeadNodes(const HaproxyBackend& backend) {
                       has("srvtcpka-intvl") && has("srvtcpka-cnt");
   const bool retries = has("option redispatch") && (backend.retry_on.contains("empty-response") ||
                                                     backend.retry_on.contains("all-retryable-errors"));
-  return !probes || !retries;
+  // Debian's default is 5 s.
+  const bool connects_in_time =
+      backend.connect_timeout > absl::ZeroDuration() && backend.connect_timeout <= absl::Seconds(5);
+  return !probes || !retries || !connects_in_time;
 }
 
 }  // namespace

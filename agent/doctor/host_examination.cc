@@ -153,6 +153,13 @@ class Examination {
                  absl::StrCat("if you use a different load balancer, set 'driver' in the description; otherwise run: ",
                               Install("haproxy")));
     }
+    const auto is_any_active = [this](std::vector<std::string> units) {
+      units.insert(units.begin(), {"systemctl", "is-active", "--quiet"});
+      return hands_.run(units).exit_code == 0;
+    };
+    if (!is_any_active({"haproxy"}) && is_any_active({"nginx", "apache2", "httpd"})) {
+      return Add("HAProxy", "stopped; nginx or Apache runs instead");
+    }
     Add("HAProxy", FirstLine(version));
     const HaproxyConfiguration main_file =
         ReadHaproxyConfiguration({options_.haproxy_configuration}).value_or(HaproxyConfiguration());
@@ -274,14 +281,20 @@ std::vector<HostFinding> ExamineHost(const ExaminationOptions& options, const Ho
 
 std::string RenderExamination(const std::vector<HostFinding>& findings, bool colour) {
   Table table({{"WHAT"}, {"FOUND"}, {""}});
-  std::string to_do;
+  std::string required;
+  std::string optional;
   for (const HostFinding& finding : findings) {
     const Cell verdict = finding.verdict == HostFinding::kFine   ? Cell{"ok", Tone::kGood}
                          : finding.verdict == HostFinding::kNote ? Cell{"note", Tone::kUnknown}
                                                                  : Cell{"MISSING", Tone::kBad};
     table.AddRow({{finding.what}, {finding.found}, verdict});
-    if (!finding.advice.empty()) absl::StrAppend(&to_do, kIndent, finding.what, ": ", finding.advice, "\n");
+    if (finding.advice.empty()) continue;
+    const bool is_required = finding.verdict == HostFinding::kMissing;
+    absl::StrAppend(is_required ? &required : &optional, kIndent, finding.what,
+                    is_required ? ": " : " (optional): ", finding.advice, "\n");
   }
+  // `setup` shows only the last lines, so what is required comes last.
+  const std::string to_do = optional + required;
   return absl::StrCat(table.Render(colour), to_do.empty() ? "" : absl::StrCat("\nto do:\n", to_do));
 }
 

@@ -126,6 +126,7 @@ void ReadCheckRequest(const Words& words, const std::string& argument, HaproxyBa
 
 void ReadClientSide(const Words& words, const std::string& argument, HaproxyBackend* section) {
   if (words[0] == "bind") {
+    if (section->certificate.empty()) section->certificate = WordAfter(words, "crt");
     for (const absl::string_view address : absl::StrSplit(argument, ','))
       section->binds[std::string(address)] = absl::c_linear_search(words, "ssl");
   } else if (words[0] == "default_backend") {
@@ -135,11 +136,21 @@ void ReadClientSide(const Words& words, const std::string& argument, HaproxyBack
   }
 }
 
+void ReadAffinity(const Words& words, const std::string& argument, HaproxyBackend* backend) {
+  const std::string& name = words[0];
+  if (name == "cookie") backend->affinity_cookie = argument;
+  const bool hashes_client = name == "balance" && (argument == "source" || argument == "hash" ||
+                                                   argument == "url_param" || absl::StartsWith(argument, "hdr("));
+  if (name == "cookie" || name == "stick" || name == "use-server" || hashes_client) backend->has_affinity = true;
+}
+
 void ReadDirective(const Words& words, HaproxyBackend* backend) {
   const std::string& name = words[0];
   const std::string argument = words.size() > 1 ? words[1] : "";
   ReadCheckRequest(words, argument, backend);
   ReadClientSide(words, argument, backend);
+  ReadAffinity(words, argument, backend);
+  if (WordAfter(words, "on-marked-down") == "shutdown-sessions") backend->shuts_down_sessions = true;
   backend->directives.insert(name == "option" ? absl::StrCat("option ", argument) : name);
   if (name == "no" && argument == "option") {
     backend->directives.erase(absl::StrCat("option ", WordAfter(words, "option")));
@@ -149,6 +160,8 @@ void ReadDirective(const Words& words, HaproxyBackend* backend) {
     backend->retry_on = {words.begin() + 1, words.end()};
   } else if (name == "timeout" && argument == "server") {
     backend->server_timeout = TimeOf(WordAfter(words, "server"));
+  } else if (name == "timeout" && argument == "connect") {
+    backend->connect_timeout = TimeOf(WordAfter(words, "connect"));
   } else if (name == "default-server") {
     backend->default_user_timeout = UserTimeoutOf(words, *backend);
   } else if (name == "server") {
@@ -196,6 +209,7 @@ HaproxyConfiguration ParseHaproxyConfiguration(absl::string_view text) {
       const std::string address(absl::StripPrefix(WordAfter(words, "socket"), "unix@"));
       if (absl::StartsWith(address, "/")) configuration.admin_socket = address;
     }
+    if (words[0] == "crt-base") configuration.certificate_base = name;
     if (!absl::c_linear_search(kSections, words[0])) {
       if (section != nullptr) ReadDirective(words, section);
       continue;

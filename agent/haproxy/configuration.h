@@ -27,6 +27,13 @@ struct HaproxyBackend {
   std::map<std::string, std::string> check_headers;
   // This is `timeout server`, or zero if there is none.
   absl::Duration server_timeout;
+  // This is `timeout connect`, or zero if there is none.
+  absl::Duration connect_timeout;
+  // Some server has `on-marked-down shutdown-sessions`, which cuts its requests when it is put into maintenance.
+  bool shuts_down_sessions = false;
+  // A client stays with one server. If a cookie of HAProxy's own does that, it is named.
+  bool has_affinity = false;
+  std::string affinity_cookie;
   // This is `tcp-ut` of `default-server`, or zero if there is none. Servers that are not listed by name get it.
   absl::Duration default_user_timeout;
   // This maps each server's name to its `tcp-ut`, or to zero if it has none.
@@ -37,6 +44,8 @@ struct HaproxyBackend {
   // The remaining members are about the side of the clients, which a `frontend` or `listen` section has.
   // This maps the address of each `bind`, such as ":80", to whether it speaks TLS.
   std::map<std::string, bool> binds;
+  // This is the `crt` of the first `bind` that has one.
+  std::string certificate;
   std::string default_backend;
   bool redirects_to_https = false;
 };
@@ -44,6 +53,8 @@ struct HaproxyBackend {
 struct HaproxyConfiguration {
   // This is the first `stats socket` in the file system, or empty if there is none.
   std::string admin_socket;
+  // A relative `crt` is below this directory.
+  std::string certificate_base;
   std::map<std::string, HaproxyBackend> backends;
   std::map<std::string, HaproxyBackend> frontends;
 };

@@ -201,6 +201,9 @@ void HostObserver::Observe(const v1::Observe& what, std::function<void()> done) 
   if (what.applications()) units_.ReportApplications(ListenersByUnit(FindJavaProcesses()), join->Part());
   if (what.http()) health_.Read(join->Part());
   if (what.next()) next_.Read(join->Part());
+  if (what.logs()) {
+    for (const auto& [name, resource] : resources_) units_.ReadRecentLog(resource.unit(), join->Part());
+  }
   join->Ready();
 }
 

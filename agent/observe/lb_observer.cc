@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/time/clock.h"
@@ -32,6 +33,7 @@ bool SameFact(v1::LbServerFact a, v1::LbServerFact b) {
     fact->clear_last_request_s();
     fact->clear_clients();
     fact->clear_clients_before();
+    fact->clear_recent_requests();
   }
   return a.SerializeAsString() == b.SerializeAsString();
 }
@@ -63,6 +65,7 @@ void AddConfigured(const HaproxyConfiguration& configuration, v1::LbServerFact* 
   *fact->mutable_user_timeout() =
       ToProto(own == backend.user_timeouts.end() ? backend.default_user_timeout : own->second);
   *fact->mutable_server_timeout() = ToProto(backend.server_timeout);
+  fact->set_requests_survive_maint(!backend.shuts_down_sessions);
 }
 
 // In less time chance alone makes many errors of few.
@@ -233,6 +236,18 @@ const ClientHistory::Count& ClientHistory::Worst(const std::deque<Count>& counts
   return *worst;
 }
 
+v1::RecentRequests ClientHistory::LastMinute(const std::deque<Count>& counts, absl::Time now,
+                                             const v1::ClientCount& clients) {
+  const Count& start = *absl::c_min_element(counts, [wanted = now - absl::Minutes(1)](const Count& a, const Count& b) {
+    return absl::AbsDuration(a.at - wanted) < absl::AbsDuration(b.at - wanted);
+  });
+  v1::RecentRequests recent;
+  *recent.mutable_period() = ToProto(now - start.at);
+  recent.set_requests(clients.backend_requests() - start.clients.backend_requests());
+  recent.set_errors(clients.backend_errors() - start.clients.backend_errors());
+  return recent;
+}
+
 void ClientHistory::Add(absl::Time now, std::vector<v1::LbServerFact>* facts) {
   auto earlier = std::exchange(counts_, {});
   for (v1::LbServerFact& fact : *facts) {
@@ -245,6 +260,9 @@ void ClientHistory::Add(absl::Time now, std::vector<v1::LbServerFact>* facts) {
     if (!goes_on) counts.clear();
     while (!counts.empty() && now - counts.front().at > kLooksBack) counts.pop_front();
     if (!counts.empty()) *fact.mutable_clients_before() = Worst(counts, now, fact.clients()).clients;
+    if (!counts.empty() && !fact.passes_connections_on()) {
+      *fact.mutable_recent_requests() = LastMinute(counts, now, fact.clients());
+    }
     if (counts.empty() || now - counts.back().at >= kCountsEvery) counts.push_back({now, fact.clients()});
   }
 }

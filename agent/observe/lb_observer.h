@@ -44,6 +44,7 @@ class ClientHistory {
     v1::ClientCount clients;
   };
   static const Count& Worst(const std::deque<Count>& counts, absl::Time now, const v1::ClientCount& clients);
+  static v1::RecentRequests LastMinute(const std::deque<Count>& counts, absl::Time now, const v1::ClientCount& clients);
 
   std::map<std::pair<std::string, std::string>, std::deque<Count>> counts_;  // by backend and server
 };

@@ -78,6 +78,7 @@ bool SameFact(v1::UnitFact a, v1::UnitFact b) {
     fact->clear_last_failure();
     fact->clear_starting_log();
     fact->clear_failed_contexts();
+    fact->clear_recent_log();
   }
   return a.SerializeAsString() == b.SerializeAsString();
 }
@@ -282,9 +283,11 @@ void UnitObserver::Publish(v1::UnitFact fact, bool even_if_same) {
   }
   fact.clear_starting_log();
   fact.clear_failed_contexts();
+  fact.clear_recent_log();
   if (known != units_.end() && known->second.invocation_id() == fact.invocation_id()) {
     *fact.mutable_starting_log() = known->second.starting_log();
     *fact.mutable_failed_contexts() = known->second.failed_contexts();
+    *fact.mutable_recent_log() = known->second.recent_log();
   }
   // A failed unit that is started again can have its new id and result before it leaves the state "failed".
   const bool is_same_death = known != units_.end() && HasDied(known->second) &&
@@ -330,6 +333,23 @@ void UnitObserver::NoteMissingAnswer(const std::string& unit) {
   const v1::UnitFailure run = FailureOfRun(*fact);
   processes_.Run({.argv = JournalCommand(run), .timeout = absl::Seconds(5), .output_limit_bytes = 4 << 20},
                  [this, run](const CommandResult& result) { TakeStartingLog(run, result); });
+}
+
+void UnitObserver::ReadRecentLog(const std::string& unit, std::function<void()> done) {
+  const v1::UnitFact* const fact = Find(unit);
+  if (fact == nullptr) return done();
+  const v1::UnitFailure run = FailureOfRun(*fact);
+  const auto take = [this, run, done = std::move(done)](const CommandResult& result) {
+    const auto known = units_.find(run.unit());
+    if (known == units_.end() || known->second.invocation_id() != run.invocation_id()) return done();
+    const std::vector<std::string> lines = ExplainingLogLines(result.out, run.unit());
+    known->second.mutable_recent_log()->Assign(lines.begin(), lines.end());
+    v1::HostChange change;
+    *change.add_units() = known->second;
+    on_change_(std::move(change));
+    done();
+  };
+  processes_.Run({.argv = JournalCommand(run), .timeout = absl::Seconds(5), .output_limit_bytes = 4 << 20}, take);
 }
 
 void UnitObserver::TakeStartingLog(const v1::UnitFailure& run, const CommandResult& result) {

@@ -50,6 +50,9 @@ class UnitObserver {
   // lines are then read, at most every few seconds, and passed on as its `starting_log` and `failed_contexts`.
   void NoteMissingAnswer(const std::string& unit);
 
+  // Reads the log of the unit's current run, and calls `done` after passing it on as the unit's `recent_log`.
+  void ReadRecentLog(const std::string& unit, std::function<void()> done);
+
   const std::map<std::string, v1::UnitFact>& units() const { return units_; }
   // Says why the last listing has failed, in which case units() may be incomplete. It is empty after one that worked.
   const std::string& list_error() const { return list_error_; }

@@ -101,6 +101,7 @@ struct Arguments {
   bool detach = false;
   bool dry_run = false;
   bool with_seconds = false;
+  bool with_history = false;
   bool as_plugin = false;
   bool stored = false;  // the description that the coordinator has
   bool with_configuration = false;
@@ -171,9 +172,9 @@ ExitCode RunPage(Session& session, const Arguments& arguments);
 ExitCode ChooseClusters(Session& session, const std::string& selector, v1::GetStatusResponse* chosen);
 
 // What only the coordinator knows, for the shells' completion.
-enum class Asked { kNothing, kClusters, kNodes, kOperations, kArchives };
-// Asks once; what cannot be had is nothing. Archives are NAME:VERSION.
-std::vector<std::string> KnownWords(Session& session, Asked asked);
+enum class Asked { kNothing, kClusters, kNodes, kOperations, kArchives, kServedVersions };
+// Asks once; what cannot be had is nothing. Archives are NAME:VERSION. If `cluster` is given, versions are its own.
+std::vector<std::string> KnownWords(Session& session, Asked asked, const std::string& cluster);
 
 // Commands about a cluster's description. They read `file` and check it here; usage errors name file, line and key.
 
@@ -250,6 +251,13 @@ ExitCode RunDrillCompare(Session& session, const Arguments& arguments);
 // both. Anything but yes: the error has been printed.
 ExitCode ReadOperations(Session& session, const std::string& cluster, const std::string& kind,
                         v1::ListOperationsResponse* operations);
+
+// Returns true if the rollout has ended after a failure in a way that lets an operator continue it.
+bool HasPausedAfterFailure(const v1::OperationReport& rollout);
+
+// Returns null if there is none. A catch-up may follow a paused rollout by itself, and nobody means to continue that,
+// so it counts only while it runs, or if `with_catch_ups` is set.
+const v1::OperationReport* NewestRollout(const v1::ListOperationsResponse& all, bool with_catch_ups);
 
 // `jettyfleet rollout ...`.
 
@@ -335,14 +343,15 @@ ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std:
 ExitCode ExitCodeOf(const v1::FleetOperation& operation);
 
 // Prints what has begun, by the coordinator's `response`, and how to follow and to stop it.
-ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id);
+ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id,
+                   const v1::DrillSpec& spec);
 
 // The client watches what has begun to its end, or, with `detach`, only tells of it.
 template <typename Response>
-ExitCode FollowOrTell(Session& session, InterruptWatch& interrupts, const std::string& cluster,
-                      const Response& response, bool detach) {
-  if (detach) return TellBegun(session, response, response.operation_id());
-  return WatchOperation(session, interrupts, cluster, response.operation_id());
+ExitCode FollowOrTell(Session& session, InterruptWatch& interrupts, const v1::DrillSpec& spec, const Response& response,
+                      bool detach) {
+  if (detach) return TellBegun(session, response, response.operation_id(), spec);
+  return WatchOperation(session, interrupts, spec.cluster(), response.operation_id());
 }
 
 // Calls `start` once; again where it was refused while another operation had the cluster, as soon as that has ended,
@@ -381,14 +390,14 @@ ExitCode StartOperation(Session& session, Rpc<FleetStub, Request, Response> rpc,
   const auto begin = [&] { return Begin(session, rpc, spec, &response); };
   const grpc::Status status = StartInTurn(session, interrupts, spec.cluster(), arguments.wait, begin);
   if (!status.ok()) return session.FailToStart(status, look);
-  return FollowOrTell(session, interrupts, spec.cluster(), response, arguments.detach);
+  return FollowOrTell(session, interrupts, spec, response, arguments.detach);
 }
 
 // Has an operation through many clusters pause, go on or stop; `words` say that it was taken note of.
 template <typename Request, typename Response>
 ExitCode TellFleet(Session& session, Rpc<WaveStub, Request, Response> rpc, const Arguments& arguments,
                    const std::string& words) {
-  return session.Change(rpc, RequestOf<Request>(arguments), kUsual, "jettyfleet rollout list",
+  return session.Change(rpc, RequestOf<Request>(arguments), kUsual, "jettyfleet status",
                         [&](const Response& response) { return session.PrintLine(response, words); });
 }
 

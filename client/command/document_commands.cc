@@ -103,8 +103,7 @@ ExitCode RunDescribeConfiguration(Session& session, const Arguments& arguments) 
                 << kIndent << "configuration:\n"
                 << to_describe;
   }
-  console.out << "then: jettyfleet archive push " << Harmless(arguments.out) << "/NAME --name NAME --version 1"
-              << std::endl;
+  console.out << "then: jettyfleet deploy " << Harmless(arguments.out) << "/NAME --version 1" << std::endl;
   return kExitYes;
 }
 

@@ -254,7 +254,14 @@ ExitCode RunDrillReport(Session& session, const Arguments& arguments) {
   const grpc::Status status = Get(session, arguments.cluster, arguments.id, html, &report);
   if (!status.ok()) return session.Fail(status);
   const absl::Time now = absl::Now();
-  session.Print(report, html ? RenderReportHtml(report, now) : RenderReport(report, now, session.console().colour));
+  // The report is complete without the cluster's present state.
+  v1::GetStatusResponse present;
+  if (html)
+    session.Call(&FleetStub::GetStatus, RequestOf<v1::GetStatusRequest>({.cluster = report.spec().cluster()}),
+                 &present);
+  const v1::ClusterStatus cluster = present.clusters().empty() ? v1::ClusterStatus() : present.clusters(0);
+  session.Print(report,
+                html ? RenderReportHtml(report, now, cluster) : RenderReport(report, now, session.console().colour));
   return ExitCodeOf(report.state());
 }
 

@@ -4,10 +4,23 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/time/clock.h"
+#include "common/hints.h"
 #include "common/operation_name.h"
 #include "common/render/operation_views.h"
 
 namespace jettyfleet {
+namespace {
+
+absl::string_view NounOf(const v1::OperationReport& last, const std::string& id) {
+  if (last.id().empty()) return OperationKindOf(id);
+  const v1::RolloutSpec& rollout = last.spec().rollout();
+  if (!rollout.rolls_back().empty() || rollout.goes_back()) return "rollback";
+  if (rollout.restart_only()) return "restart";
+  if (rollout.has_task()) return rollout.task().has_by_hand() ? "operation" : "patch night";
+  return rollout.name().empty() ? OperationNoun(last.spec()) : "deployment";
+}
+
+}  // namespace
 
 void TerminalPicture::Draw(const std::string& picture) {
   if (lines_ > 0) out_ << "\x1b[" << lines_ << "A\r\x1b[J";
@@ -17,15 +30,13 @@ void TerminalPicture::Draw(const std::string& picture) {
 }
 
 ExitCode Detach(Session& session, const v1::OperationReport& last, const std::string& id) {
-  const std::string name = id.empty() ? "" : absl::StrCat(" ", id);
-  // Before its first report only its id says what it is; the commands of drills follow rollouts, too.
-  const std::string noun = !last.id().empty() ? std::string(OperationNoun(last.spec()))
-                           : id.empty()       ? "operation"
-                                              : std::string(OperationKindOf(id));
-  const std::string group = noun == "operation" ? "drill" : noun;
-  PrintError(session.console(),
-             absl::StrCat("detached; the ", noun, " continues. Follow it: jettyfleet ", group, " watch", name,
-                          "   Stop it: jettyfleet ", group, " abort", name, " --why REASON"));
+  std::string text = absl::StrCat("detached; the ", NounOf(last, id),
+                                  " continues. Follow it: ", id.empty() ? "jettyfleet watch" : FollowCommand("", id));
+  // Before its first report, it is not known whether an abort would put a new release into service.
+  const bool is_kind_known = !last.id().empty() || OperationKindOf(id) == "drill" || IsThroughFleet(id);
+  const std::string stop = is_kind_known ? StopCommand(last.spec(), id) : "";
+  if (!stop.empty()) absl::StrAppend(&text, "   Stop it: ", stop);
+  PrintError(session.console(), text);
   return kExitNo;
 }
 

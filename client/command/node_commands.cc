@@ -124,7 +124,7 @@ ExitCode RunNodeOut(Session& session, const Arguments& arguments) {
   spec.add_nodes(node);
   spec.set_why(arguments.why);
   *spec.mutable_rollout()->mutable_task()->mutable_by_hand() = ToProto(arguments.out_for);
-  const ExitCode out = StartOperation(session, &FleetStub::StartRollout, spec, arguments, "jettyfleet rollout list");
+  const ExitCode out = StartOperation(session, &FleetStub::StartRollout, spec, arguments, "jettyfleet status");
   if (out != kExitYes || session.json()) return out;
   session.console().out
       << "\n"

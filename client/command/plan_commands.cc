@@ -11,6 +11,7 @@
 #include "common/description/yaml_reader.h"
 #include "common/file.h"
 #include "common/json.h"
+#include "common/proto_time.h"
 #include "common/random.h"
 #include "common/render/apache_config.h"
 #include "common/render/config_files.h"
@@ -83,7 +84,7 @@ ExitCode ReadDescription(Session& session, const Arguments& arguments, Descripti
 ExitCode Restore(Session& session, const Arguments& arguments, bool take_over) {
   auto request = RequestOf<v1::RestoreRequest>(arguments);
   request.set_take_over(take_over);
-  return session.Change(&FleetStub::Restore, request, kUsualRestore, "jettyfleet status", [&](const auto& response) {
+  return session.Start(&FleetStub::Restore, request, kUsualRestore, "jettyfleet status", [&](const auto& response) {
     session.Print(response, RenderRestoration);
     for (const v1::RestoreItem& item : response.items()) {
       if (item.undone() != v1::ANSWER_YES) return kExitNo;
@@ -120,6 +121,8 @@ ExitCode RunApply(Session& session, const Arguments& arguments) {
   const ExitCode read = ReadDescription(session, arguments, &file, request.mutable_description());
   if (read != kExitYes) return read;
   request.set_allow_disruption(arguments.allow_disruption);
+  // The rest of the time is left for the steps, so that the coordinator's reason arrives before the call ends.
+  if (const auto timeout = session.settings().timeout) *request.mutable_ready_deadline() = ToProto(*timeout * 0.9);
   bool failed = false;
   const auto print = [&](const auto& progress) {
     failed = failed || progress.state() == v1::ApplyProgress::STATE_FAILED;
@@ -146,8 +149,12 @@ ExitCode RunApply(Session& session, const Arguments& arguments) {
     request.set_request_id(RandomUuid());
     status = session.Read(&FleetStub::Apply, request, kUsualApply, print);
   }
-  if (!status.ok()) return session.FailMutation(status, "jettyfleet verify");
-  return failed ? kExitNo : kExitYes;
+  if (!status.ok()) return session.FailToStart(status, "jettyfleet verify");
+  if (failed) return kExitNo;
+  if (!session.json()) {
+    console.out << "applied: " << Harmless(request.description().cluster()) << " matches its description" << std::endl;
+  }
+  return kExitYes;
 }
 
 ExitCode RunDescribe(Session& session, const Arguments& arguments) {

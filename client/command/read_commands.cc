@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_replace.h"
@@ -15,6 +16,7 @@
 #include "client/command/time_argument.h"
 #include "client/coordinators.h"
 #include "common/deployments.h"
+#include "common/description/description_yaml.h"
 #include "common/description/label.h"
 #include "common/json.h"
 #include "common/proto_time.h"
@@ -34,6 +36,7 @@ constexpr absl::Duration kWithObservation = absl::Minutes(1);
 constexpr int kMostShown = 10;
 
 constexpr absl::Duration kReading = absl::Minutes(2);
+constexpr absl::Duration kLongestWaitForCounts = absl::Milliseconds(1500);
 
 // As monitoring plugins end.
 constexpr int kPluginWarning = 1;
@@ -132,6 +135,30 @@ class ClustersAsJson {
   bool empty_ = true;
 };
 
+// Asks again for a short time while the coordinator waits for the load balancers' counts.
+grpc::Status ReadStatusPage(Session& session, const v1::GetStatusRequest& request, v1::GetStatusResponse* response) {
+  const absl::Time end = absl::Now() + kLongestWaitForCounts;
+  for (absl::Duration pause = absl::Milliseconds(10);; pause *= 2) {
+    response->Clear();
+    const grpc::Status status = session.Call(&FleetStub::GetStatus, request, response);
+    const bool awaits = absl::c_any_of(response->clusters(), std::mem_fn(&v1::ClusterStatus::awaits_clients));
+    if (!status.ok() || !awaits || absl::Now() + pause > end) return status;
+    absl::SleepFor(pause);
+  }
+}
+
+std::vector<std::string> WarningsOnStoredDescriptions(const v1::GetStatusResponse& status) {
+  std::vector<std::string> warnings;
+  for (const v1::ClusterStatus& cluster : status.clusters()) {
+    const std::string name = absl::StrCat("the description of ", cluster.cluster());
+    if (cluster.description().resources().empty()) continue;
+    for (std::string& warning : WarningsOnDescription(EmitDescription(cluster.description()), name)) {
+      warnings.push_back(std::move(warning));
+    }
+  }
+  return warnings;
+}
+
 // Calls `take` with one page after the other, and with one at least; each holds only the clusters that match. Anything
 // but yes: the error has been printed.
 ExitCode ReadClusters(Session& session, const std::string& selector, v1::GetStatusRequest request,
@@ -143,7 +170,7 @@ ExitCode ReadClusters(Session& session, const std::string& selector, v1::GetStat
   request.set_in_pages(true);
   do {
     v1::GetStatusResponse page;
-    const grpc::Status status = session.Call(&FleetStub::GetStatus, request, &page);
+    const grpc::Status status = ReadStatusPage(session, request, &page);
     if (!status.ok()) return session.Fail(status);
     request.set_after(page.next());
     auto& clusters = *page.mutable_clusters();
@@ -158,11 +185,12 @@ ExitCode ReadClusters(Session& session, const std::string& selector, v1::GetStat
 
 // Prints the clusters that match as JSON while they come, as if one answer had held them all. `all_healthy`: there is
 // one, and every one is healthy.
-ExitCode PrintClustersAsJson(Session& session, const std::string& selector, bool* all_healthy) {
+ExitCode PrintClustersAsJson(Session& session, const std::string& selector, const v1::GetStatusRequest& request,
+                             bool* all_healthy) {
   *all_healthy = true;
   ClustersAsJson json(session.console());
   v1::GetStatusResponse head;
-  const ExitCode read = ReadClusters(session, selector, {}, [&](v1::GetStatusResponse* page) {
+  const ExitCode read = ReadClusters(session, selector, request, [&](v1::GetStatusResponse* page) {
     head.set_coordinator(page->coordinator());
     head.set_epoch(page->epoch());
     if (page->has_certificate_ends_at()) *head.mutable_certificate_ends_at() = page->certificate_ends_at();
@@ -182,18 +210,39 @@ ExitCode PrintClustersAsJson(Session& session, const std::string& selector, bool
   return kExitYes;
 }
 
+std::vector<std::string> ServedVersions(Session& session, const std::string& cluster) {
+  auto request = RequestOf<v1::GetStatusRequest>({.cluster = cluster});
+  request.set_with_history(true);
+  request.set_worst(kMostShown);
+  v1::GetStatusResponse status;
+  session.Call(&FleetStub::GetStatus, request, &status);
+  std::vector<std::string> versions;
+  for (const v1::ClusterStatus& one : status.clusters()) {
+    for (const v1::ReleaseStatus& release : one.releases()) {
+      for (const v1::ReleaseEvent& event : release.history()) {
+        const std::string& name = event.rollback_name();
+        if (!name.empty() && !absl::c_linear_search(versions, name)) versions.push_back(name);
+      }
+    }
+  }
+  return versions;
+}
+
 }  // namespace
 
 ExitCode RunStatus(Session& session, const Arguments& arguments) {
   if (session.json() && arguments.cluster.empty() && !arguments.as_plugin) {
     bool healthy = false;
-    const ExitCode printed = PrintClustersAsJson(session, "", &healthy);
+    v1::GetStatusRequest all;
+    all.set_with_clients(true);
+    const ExitCode printed = PrintClustersAsJson(session, "", all, &healthy);
     return printed == kExitYes && !healthy ? kExitNo : printed;
   }
   auto request = RequestOf<v1::GetStatusRequest>(arguments);
   request.set_worst(kMostShown);
+  request.set_with_clients(!arguments.as_plugin);
   v1::GetStatusResponse response;
-  const grpc::Status status = session.Call(&FleetStub::GetStatus, request, &response);
+  const grpc::Status status = ReadStatusPage(session, request, &response);
   if (arguments.as_plugin) return static_cast<ExitCode>(AnswerAsPlugin(session, status, response));
   if (!status.ok()) return session.Fail(status);
   const Console& console = session.console();
@@ -207,6 +256,7 @@ ExitCode RunStatus(Session& session, const Arguments& arguments) {
   }
   std::vector<std::string> warnings = session.settings().warnings;
   warnings.insert(warnings.end(), response.warnings().begin(), response.warnings().end());
+  for (std::string& warning : WarningsOnStoredDescriptions(response)) warnings.push_back(std::move(warning));
   for (const std::string& warning : warnings) {
     if (!session.json()) console.out << "\nwarning: " << Harmless(warning) << std::endl;
   }
@@ -226,7 +276,7 @@ ExitCode RunStatus(Session& session, const Arguments& arguments) {
 ExitCode RunClusters(Session& session, const Arguments& arguments) {
   if (session.json()) {
     bool healthy = false;
-    return PrintClustersAsJson(session, arguments.selector, &healthy);
+    return PrintClustersAsJson(session, arguments.selector, {}, &healthy);
   }
   v1::GetStatusResponse chosen;
   const ExitCode choice = ChooseClusters(session, arguments.selector, &chosen);
@@ -271,7 +321,7 @@ ExitCode RunYear(Session& session, const Arguments& arguments) {
   return session.Print(report, html ? RenderYearHtml(report) : RenderYear(report, console.colour));
 }
 
-std::vector<std::string> KnownWords(Session& session, Asked asked) {
+std::vector<std::string> KnownWords(Session& session, Asked asked, const std::string& cluster_name) {
   std::vector<std::string> words;
   if (asked == Asked::kOperations) {
     v1::ListOperationsResponse response;
@@ -281,6 +331,8 @@ std::vector<std::string> KnownWords(Session& session, Asked asked) {
     v1::ListArchivesResponse response;
     session.Call(&v1::ArchiveService::Stub::ListArchives, {}, &response);
     for (const v1::ArchiveEntry& one : response.entries()) words.push_back(one.name() + ":" + one.version());
+  } else if (asked == Asked::kServedVersions) {
+    words = ServedVersions(session, cluster_name);
   } else {
     v1::GetStatusResponse status;
     ChooseClusters(session, "", &status);
@@ -298,8 +350,12 @@ ExitCode RunReleases(Session& session, const Arguments& arguments) {
   const auto add = [&list](v1::GetStatusResponse* page) {
     for (const v1::ClusterStatus& cluster : page->clusters()) AddReleases(cluster, &list);
   };
-  const ExitCode read = ReadClusters(session, arguments.selector, RequestOf<v1::GetStatusRequest>(arguments), add);
-  return read == kExitYes ? session.Print(list, RenderReleases(list, absl::Now(), session.console().colour)) : read;
+  auto request = RequestOf<v1::GetStatusRequest>(arguments);
+  request.set_with_history(arguments.with_history);
+  if (const ExitCode read = ReadClusters(session, arguments.selector, request, add); read != kExitYes) return read;
+  const bool colour = session.console().colour;
+  return session.Print(
+      list, arguments.with_history ? RenderReleaseHistory(list, colour) : RenderReleases(list, absl::Now(), colour));
 }
 
 ExitCode ChooseClusters(Session& session, const std::string& selector, v1::GetStatusResponse* chosen) {

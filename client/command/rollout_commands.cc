@@ -11,6 +11,7 @@
 #include "client/interrupt.h"
 #include "common/deployments.h"
 #include "common/earlier_formats.h"
+#include "common/hints.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
@@ -22,8 +23,7 @@ namespace {
 // The coordinator waits for up to ten minutes while the nodes update their lists of packages, or unpack a tree.
 constexpr absl::Duration kPlanTimeout = absl::Minutes(11);
 
-constexpr char kLookAtList[] = "jettyfleet rollout list";
-constexpr char kLookAtRollout[] = "jettyfleet rollout show";
+constexpr char kLookAtStatus[] = "jettyfleet status";
 
 v1::DrillSpec SpecOf(const Arguments& arguments, const std::string& cluster) {
   v1::DrillSpec spec = arguments.rollout;
@@ -65,8 +65,8 @@ ExitCode StartOne(Session& session, const Arguments& arguments) {
   InterruptWatch interrupts;
   v1::StartRolloutResponse response;
   const grpc::Status status = StartRolloutInTurn(session, interrupts, request, arguments.wait, &response);
-  if (!status.ok()) return session.FailToStart(status, kLookAtList);
-  return FollowOrTell(session, interrupts, arguments.cluster, response, arguments.detach);
+  if (!status.ok()) return session.FailToStart(status, kLookAtStatus);
+  return FollowOrTell(session, interrupts, request.spec(), response, arguments.detach);
 }
 
 ExitCode StartMany(Session& session, const Arguments& arguments) {
@@ -92,9 +92,9 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
     const grpc::Status status = Begin(session, &FleetStub::StartRollout, SpecOf(arguments, one.cluster()), &response);
     for (const std::string& warning : response.warnings()) PrintError(session.console(), "warning: " + warning);
     if (!status.ok()) {
-      note(session.FailToStart(status, kLookAtList));
+      note(session.FailToStart(status, kLookAtStatus));
     } else if (arguments.detach) {
-      TellBegun(session, response, response.operation_id());
+      TellBegun(session, response, response.operation_id(), SpecOf(arguments, one.cluster()));
     } else {
       begun.emplace_back(one.cluster(), response.operation_id());
     }
@@ -102,22 +102,6 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
   // They run side by side; one after the other is shown.
   for (const auto& [cluster, id] : begun) note(WatchOperation(session, interrupts, cluster, id));
   return worst;
-}
-
-// Returns null if there is none. A catch-up may follow a paused rollout by itself, and nobody means it by `rollout
-// resume`, so it counts only while it runs, or if `with_catch_ups` is set.
-const v1::OperationReport* NewestRollout(const v1::ListOperationsResponse& all, bool with_catch_ups) {
-  const v1::OperationReport* newest = nullptr;
-  for (const v1::OperationReport& rollout : all.operations()) {
-    if (!with_catch_ups && rollout.spec().rollout().catches_up() && rollout.has_ended_at()) continue;
-    if (newest == nullptr || FromProto(rollout.began_at()) >= FromProto(newest->began_at())) newest = &rollout;
-  }
-  return newest;
-}
-
-bool HasPausedAfterFailure(const v1::OperationReport& rollout) {
-  return absl::c_any_of(rollout.coded_remarks(),
-                        [](const v1::Remark& remark) { return remark.code() == v1::REMARK_CODE_PAUSED_AFTER_FAILURE; });
 }
 
 // Finds the one rollout that is running or paused on any of the `clusters`, and sets `id`.
@@ -167,12 +151,26 @@ ExitCode StartAtOnce(Session& session, Rpc<Stub, Request, Response> rpc, const R
                      const Arguments& arguments) {
   // From here on Ctrl-C must not end the program between the start and the word on how to go on.
   InterruptWatch interrupts;
-  return session.Change(rpc, request, kUsual, kLookAtList, [&](const Response& response) {
-    return FollowOrTell(session, interrupts, arguments.cluster, response, arguments.detach);
+  return session.Change(rpc, request, kUsual, kLookAtStatus, [&](const Response& response) {
+    return FollowOrTell(session, interrupts, SpecOf(arguments, arguments.cluster), response, arguments.detach);
   });
 }
 
 }  // namespace
+
+const v1::OperationReport* NewestRollout(const v1::ListOperationsResponse& all, bool with_catch_ups) {
+  const v1::OperationReport* newest = nullptr;
+  for (const v1::OperationReport& rollout : all.operations()) {
+    if (!with_catch_ups && rollout.spec().rollout().catches_up() && rollout.has_ended_at()) continue;
+    if (newest == nullptr || FromProto(rollout.began_at()) >= FromProto(newest->began_at())) newest = &rollout;
+  }
+  return newest;
+}
+
+bool HasPausedAfterFailure(const v1::OperationReport& rollout) {
+  return absl::c_any_of(rollout.coded_remarks(),
+                        [](const v1::Remark& remark) { return remark.code() == v1::REMARK_CODE_PAUSED_AFTER_FAILURE; });
+}
 
 ExitCode RunRolloutPlan(Session& session, const Arguments& arguments) {
   if (AsksForWaves(arguments.fleet)) return RunFleetStart(session, arguments, arguments.rollout, /*only_plan=*/true);
@@ -212,9 +210,12 @@ ExitCode RunRolloutRollback(Session& session, const Arguments& arguments) {
   request.set_force(arguments.force);
   request.set_skip_smoke_test(arguments.skip_smoke_test);
   InterruptWatch interrupts;
-  return session.Start(&FleetStub::RollbackRollout, request, kUsual, kLookAtList, [&](const auto& response) {
+  return session.Start(&FleetStub::RollbackRollout, request, kUsual, kLookAtStatus, [&](const auto& response) {
     if (!session.json()) session.console().out << RenderRollbackStart(response) << std::flush;
-    return FollowOrTell(session, interrupts, arguments.cluster, response, arguments.detach);
+    v1::DrillSpec rollback;
+    rollback.set_cluster(arguments.cluster);
+    rollback.mutable_rollout()->set_rolls_back(arguments.id);
+    return FollowOrTell(session, interrupts, rollback, response, arguments.detach);
   });
 }
 
@@ -260,7 +261,7 @@ ExitCode RunOnRollout(Session& session, Arguments arguments, DefaultRollout choi
     if (!id.ok())
       return session.FailToStart({grpc::StatusCode::FAILED_PRECONDITION, std::string(id.status().message()),
                                   v1::ResultCode_Name(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK)},
-                                 kLookAtList);
+                                 kLookAtStatus);
     arguments.id = *id;
   }
   return run(session, arguments);
@@ -273,12 +274,12 @@ ExitCode RunRolloutPause(Session& session, const Arguments& arguments) {
         session, &WaveStub::PauseFleet, arguments,
         absl::StrCat(
             id, " will not start on any more clusters, and each cluster in progress will pause before its next node; ",
-            "resume it with: jettyfleet rollout resume ", id));
+            "resume it with: ", ResumeByIdCommand(id)));
   }
   const auto request = RequestOf<v1::PauseOperationRequest>(arguments);
-  return session.Change(&FleetStub::PauseOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {
+  return session.Change(&FleetStub::PauseOperation, request, kUsual, kLookAtStatus, [&](const auto& response) {
     return session.PrintLine(response, absl::StrCat("rollout ", id, " will pause before the next node and keep the ",
-                                                    "cluster locked; resume it with: jettyfleet rollout resume"));
+                                                    "cluster locked; 'jettyfleet status' then says how to continue"));
   });
 }
 
@@ -286,11 +287,11 @@ ExitCode RunRolloutResume(Session& session, const Arguments& arguments) {
   const std::string& id = arguments.id;
   if (IsThroughFleet(id)) return TellFleet(session, &WaveStub::ResumeFleet, arguments, absl::StrCat(id, " continues"));
   const auto request = RequestOf<v1::ResumeOperationRequest>(arguments);
-  return session.Start(&FleetStub::ResumeOperation, request, kUsual, kLookAtRollout, [&](const auto& response) {
+  return session.Start(&FleetStub::ResumeOperation, request, kUsual, kLookAtStatus, [&](const auto& response) {
     const std::string& next = response.operation_id();
     const std::string how = next.empty() || next == id
                                 ? "with its next node"
-                                : absl::StrCat("as ", next, "; follow it: jettyfleet rollout watch ", next);
+                                : absl::StrCat("as ", next, "; follow it: ", FollowCommand(arguments.cluster, next));
     return session.PrintLine(response, absl::StrCat("rollout ", id, " continues ", how));
   });
 }

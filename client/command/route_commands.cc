@@ -27,7 +27,7 @@ ExitCode ChangeRoute(Session& session, StreamRpc<RouteStub, Request, v1::RoutePr
     console.out << (session.json() ? ToJsonLine(progress) : RenderRouteProgress(progress, console.colour))
                 << std::flush;
   });
-  return status.ok() ? kExitYes : session.FailMutation(status, "jettyfleet route show");
+  return status.ok() ? kExitYes : session.FailToStart(status, "jettyfleet route show");
 }
 
 }  // namespace

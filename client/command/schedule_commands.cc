@@ -84,7 +84,7 @@ ExitCode RunScheduleNow(Session& session, const Arguments& arguments) {
   const auto tell = [&session](const v1::RunScheduleResponse& response) {
     const std::string& id = response.operation_id();
     return session.Print(response,
-                         absl::StrCat("drill ", id, " has begun; follow it with: jettyfleet drill watch ", id, "\n"));
+                         absl::StrCat("drill ", id, " has begun; follow it with: jettyfleet watch ", id, "\n"));
   };
   return session.Change(&ScheduleStub::RunSchedule, RequestOf<v1::RunScheduleRequest>(arguments), kUsual,
                         "jettyfleet schedule history", tell);

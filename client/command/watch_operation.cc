@@ -4,9 +4,12 @@
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/command/follow_operation.h"
+#include "client/command/progress_display.h"
+#include "common/hints.h"
 #include "common/json.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "common/render/closing_lines.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
 #include "common/render/wait_view.h"
@@ -14,20 +17,16 @@
 namespace jettyfleet {
 namespace {
 
-// Draws reports in the way that suits the output: over the last picture, as lines, or as JSON.
-class LiveOutput final : public ReportDisplay {
+// Prints each step as a line, or each report as JSON. Scripts read this form.
+class StepLog final : public ReportDisplay {
  public:
-  explicit LiveOutput(const Session& session)
-      : session_(session), console_(session.console()), picture_(console_.out) {}
+  explicit StepLog(const Session& session) : session_(session), console_(session.console()) {}
 
   bool Show(const v1::OperationReport& before, const v1::OperationReport& report) override {
     if (before.id().empty() && !session_.json() && !HasEnded(report.state()))
       console_.out << NoDrainWarning(report.spec());
     if (session_.json()) {
       console_.out << ToJsonLine(report);
-    } else if (console_.terminal) {
-      const std::string hint = absl::StrCat("\n  Ctrl-C detaches; the ", OperationNoun(report.spec()), " continues\n");
-      picture_.Draw(RenderLive(report, absl::Now(), console_.colour) + (HasEnded(report.state()) ? "" : hint));
     } else {
       const absl::Time now = absl::Now();
       const std::string changes = RenderProgress(before, report, now);
@@ -40,29 +39,36 @@ class LiveOutput final : public ReportDisplay {
     return true;
   }
 
-  void OnOtherOutput() override { picture_.Keep(); }
-
-  // The report in place of the last picture, or after the lines.
-  void Finish(const v1::OperationReport& last) {
-    if (session_.json()) return;
-    if (console_.terminal) {
-      picture_.Draw(RenderReport(last, absl::Now(), console_.colour));
-    } else {
-      console_.out << "\n" << RenderReport(last, absl::Now(), console_.colour);
-    }
-    if (last.state() == v1::OPERATION_STATE_REFUSED) {
-      console_.out << "\n'" << Harmless(absl::StrCat("jettyfleet check ", last.spec().cluster()))
-                   << "' checks the cluster for other problems.\n";
-    }
-    console_.out << std::flush;
-  }
+  void OnOtherOutput() override {}
 
  private:
   const Session& session_;
   const Console& console_;
-  TerminalPicture picture_;
   WaitAnnouncer waits_;
 };
+
+// These remarks say what follows a failure. The everyday commands follow it themselves, or print the next step.
+bool SaysWhatFollows(const v1::Remark& remark) {
+  return remark.code() == v1::REMARK_CODE_ROLLBACK_FOLLOWS || remark.code() == v1::REMARK_CODE_ROLLBACK_POSSIBLE ||
+         remark.code() == v1::REMARK_CODE_PAUSED_AFTER_FAILURE;
+}
+
+void PrintEnd(const Console& console, const v1::OperationReport& last) {
+  if (console.terminal) {
+    console.out << RenderClosingLines(last, absl::Now(), console.colour);
+    for (const v1::Remark& remark : last.coded_remarks()) {
+      if (SaysWhatFollows(remark)) console.out << kIndent << Harmless(remark.text()) << "\n";
+    }
+    console.out << "details: " << Harmless(ReportCommand(last.id())) << "\n";
+  } else {
+    console.out << "\n" << RenderReport(last, absl::Now(), console.colour);
+  }
+  if (last.state() == v1::OPERATION_STATE_REFUSED) {
+    console.out << "\n'" << Harmless(absl::StrCat("jettyfleet check ", last.spec().cluster()))
+                << "' checks the cluster for other problems.\n";
+  }
+  console.out << std::flush;
+}
 
 ExitCode WatchFleet(Session& session, InterruptWatch& interrupts, const std::string& id) {
   const Console& console = session.console();
@@ -95,10 +101,12 @@ ExitCode WatchFleet(Session& session, InterruptWatch& interrupts, const std::str
 ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std::string& cluster,
                         const std::string& id) {
   if (IsThroughFleet(id)) return WatchFleet(session, interrupts, id);
-  LiveOutput output(session);
+  StepLog log(session);
+  ProgressDisplay progress(session, ProgressDisplay::AtCanaryPause::kGoesOn);
+  ReportDisplay* const display = session.console().terminal ? static_cast<ReportDisplay*>(&progress) : &log;
   v1::OperationReport last;
-  if (const auto left = FollowOperation(session, interrupts, {cluster, id}, &output, &last)) return *left;
-  output.Finish(last);
+  if (const auto left = FollowOperation(session, interrupts, {cluster, id}, display, &last)) return *left;
+  if (!session.json()) PrintEnd(session.console(), last);
   if (last.consequence().next() != v1::Consequence::NEXT_RETRY) return ExitCodeOf(last.state());
 
   // The coordinator resumes a deployment by itself after a site problem, and the result is that of its next part.
@@ -110,11 +118,13 @@ ExitCode WatchOperation(Session& session, InterruptWatch& interrupts, const std:
   return code == kExitRefused ? kExitNo : code;
 }
 
-ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id) {
+ExitCode TellBegun(const Session& session, const google::protobuf::Message& response, const std::string& id,
+                   const v1::DrillSpec& spec) {
   const std::string name = Harmless(id);
-  const absl::string_view kind = OperationKindOf(name);
-  return session.Print(response, absl::StrCat(kind, " ", name, " has begun\n  follow it: ", FollowCommand("", name),
-                                              "\n  stop it:   jettyfleet ", kind, " abort ", name, " --why REASON\n"));
+  const std::string stop = StopCommand(spec, name);
+  return session.Print(
+      response, absl::StrCat(OperationKindOf(name), " ", name, " has begun\n  follow it: ", FollowCommand("", name),
+                             stop.empty() ? "" : "\n  stop it:   ", stop, "\n"));
 }
 
 ExitCode ExitCodeOf(const v1::FleetOperation& operation) {

@@ -1,4 +1,5 @@
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "client/deploy/release_name.h"
 #include "common/archive/archive_name.h"
 #include "common/archive/release_version.h"
+#include "common/render/operation_views.h"
 
 namespace jettyfleet {
 namespace {
@@ -80,51 +82,56 @@ ExitCode Push(DeploymentRun& run, const Arguments& arguments, ReleaseName* relea
   return kExitYes;
 }
 
+// Of several deployments that are running or paused, the one with that version is meant.
+const v1::ReleaseStatus* FindOpenDeployment(const v1::ClusterStatus& cluster, const std::string& resource,
+                                            const std::string& version) {
+  const v1::ReleaseStatus* found = nullptr;
+  for (const v1::ReleaseStatus& release : cluster.releases()) {
+    const bool is_open =
+        release.state() == v1::ReleaseStatus::STATE_PAUSED || release.state() == v1::ReleaseStatus::STATE_ROLLING_OUT;
+    if (!is_open || (!resource.empty() && resource != release.resource())) continue;
+    const auto has_version = [&version](const v1::RolloutPart& part) { return IsSameVersion(part.version(), version); };
+    const bool is_meant = version.empty() ? release.deployment().operation_id() == cluster.running_operation()
+                                          : absl::c_any_of(release.deployment().parts(), has_version);
+    if (found == nullptr || is_meant) found = &release;
+  }
+  return found;
+}
+
 ExitCode Continue(DeploymentRun& run, const Arguments& arguments) {
   if (arguments.rollout.has_budget()) {
     PrintError(
         run.session().console(),
         "warning: --continue keeps the budgets with which the deployment began; to change them, deploy the file again");
   }
-  const auto is_open = [&arguments](const v1::ReleaseStatus& release) {
-    const bool is_meant = arguments.rollout.resource().empty() || arguments.rollout.resource() == release.resource();
-    return is_meant && (release.state() == v1::ReleaseStatus::STATE_PAUSED ||
-                        release.state() == v1::ReleaseStatus::STATE_ROLLING_OUT);
-  };
-  const auto open = absl::c_find_if(run.cluster().releases(), is_open);
-  if (!arguments.rollout.resource().empty()) run.SetResource(arguments.rollout.resource());
-  if (open != run.cluster().releases().end()) run.SetResource(open->resource());
+  const std::string& resource = arguments.rollout.resource();
+  if (!resource.empty()) run.SetResource(resource);
+  if (const v1::ReleaseStatus* const open = FindOpenDeployment(run.cluster(), resource, arguments.version)) {
+    run.SetResource(open->resource());
+    return run.Continue(open->deployment().operation_id(), open->state() == v1::ReleaseStatus::STATE_PAUSED,
+                        arguments.why, arguments.version);
+  }
+  // A deployment that has paused before it changed a node is not among the cluster's releases.
+  std::optional<v1::OperationReport> newest;
+  if (const ExitCode found = run.FindOpenRollout(&newest); found != kExitYes) return found;
+  if (newest.has_value() && HasEnded(newest->state()) && (resource.empty() || resource == newest->spec().resource())) {
+    return run.Continue(newest->id(), /*is_paused=*/true, arguments.why, arguments.version);
+  }
   const v1::ReleaseStatus* const release = run.release();
-  const bool is_deployed =
-      release != nullptr && release->state() == v1::ReleaseStatus::STATE_DEPLOYED && !release->is_replaced_by_site();
-  if (open == run.cluster().releases().end() && !is_deployed) {
+  if (release == nullptr || release->state() != v1::ReleaseStatus::STATE_DEPLOYED || release->is_replaced_by_site()) {
     return run.Refuse(
         {grpc::FAILED_PRECONDITION, "no deployment is paused; 'jettyfleet releases' shows the latest one"});
   }
-  const bool is_paused = release->state() == v1::ReleaseStatus::STATE_PAUSED;
-  auto request =
-      RequestOf<v1::ResumeOperationRequest>({.id = release->deployment().operation_id(), .why = arguments.why});
-  request.set_version(arguments.version);
-  v1::ResumeOperationResponse response;
-  // The coordinator checks a given version even if there is nothing to resume.
-  if (is_paused || !arguments.version.empty()) {
-    const grpc::Status resumed =
+  if (!arguments.version.empty()) {
+    // The coordinator checks the version, although there is nothing to resume.
+    const auto request = RequestOf<v1::ResumeOperationRequest>(
+        {.id = release->deployment().operation_id(), .version = arguments.version, .why = arguments.why});
+    v1::ResumeOperationResponse response;
+    const grpc::Status checked =
         run.Retry(kMayBeAway, [&] { return run.session().Call(&FleetStub::ResumeOperation, request, &response); });
-    if (!resumed.ok()) return run.Refuse(resumed);
+    if (!checked.ok()) return run.Refuse(checked);
   }
-  if (is_deployed) return run.Finish(v1::DeployResult::OUTCOME_ALREADY_DEPLOYED, kExitYes);
-  const std::string id = response.operation_id().empty() ? request.operation_id() : response.operation_id();
-  if (!is_paused) {
-    PrintError(run.session().console(), absl::StrCat(id, " is not paused; following it"));
-    return run.Follow(id);
-  }
-  // A report from before the end of the pause would be taken for the pause itself.
-  const auto has_gone_on = [](const v1::OperationReport& report) {
-    return report.state() != v1::OPERATION_STATE_PAUSED;
-  };
-  v1::OperationReport report;
-  const ExitCode awaited = run.Await(id, kUsual, has_gone_on, &report);
-  return awaited == kExitYes ? run.Follow(id) : awaited;
+  return run.Finish(v1::DeployResult::OUTCOME_ALREADY_DEPLOYED, kExitYes);
 }
 
 }  // namespace
@@ -168,7 +175,7 @@ ExitCode RunDeploy(Session& session, const Arguments& given, const DeployArgumen
     if (plan.is_deployed_already()) return run.Finish(v1::DeployResult::OUTCOME_ALREADY_DEPLOYED, kExitYes);
     for (const std::string& warning : plan.drain_warnings()) PrintError(session.console(), "warning: " + warning);
   }
-  return run.Deploy(std::move(request), deploy.wait, plan.estimate());
+  return run.Start(std::move(request), deploy.wait, plan.estimate());
 }
 
 }  // namespace jettyfleet

@@ -1,4 +1,4 @@
-// Declares `jettyfleet deploy` and `jettyfleet rollback`, which are made of the calls behind `archive` and `rollout`.
+// Declares the everyday commands that change a cluster, which are made of the calls behind `archive` and `rollout`.
 #ifndef JETTYFLEET_CLIENT_DEPLOY_DEPLOY_COMMANDS_H_
 #define JETTYFLEET_CLIENT_DEPLOY_DEPLOY_COMMANDS_H_
 
@@ -23,6 +23,13 @@ ExitCode RunDeploy(Session& session, const Arguments& arguments, const DeployArg
 
 // Aborts a deployment that is under way, and then goes back.
 ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployArguments& deploy);
+
+// These two return kExitYes if every node is done, or the operation has paused after its canaries.
+ExitCode RunPatch(Session& session, const Arguments& arguments, const DeployArguments& deploy);
+ExitCode RunRestart(Session& session, const Arguments& arguments, const DeployArguments& deploy);
+
+// Follows any drill or rollout, and ends as the everyday command that starts it would.
+ExitCode RunWatch(Session& session, const Arguments& arguments);
 
 }  // namespace jettyfleet
 

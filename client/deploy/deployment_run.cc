@@ -11,9 +11,11 @@
 #include "absl/time/clock.h"
 #include "client/command/commands.h"
 #include "client/command/follow_operation.h"
-#include "client/deploy/deploy_display.h"
+#include "client/command/progress_display.h"
+#include "common/hints.h"
 #include "common/json.h"
 #include "common/proto_time.h"
+#include "common/render/closing_lines.h"
 #include "common/render/deploy_view.h"
 #include "common/render/junit.h"
 #include "common/render/operation_views.h"
@@ -45,17 +47,47 @@ bool HasChangedNothing(const v1::OperationReport& report) {
   return report.state() == v1::OPERATION_STATE_REFUSED && !report.spec().rollout().has_retries();
 }
 
-v1::NextStep StepAtCanaryPause(const std::string& cluster) {
+v1::NextStep StepToContinue(const v1::OperationReport& report, const v1::ClusterStatus& cluster) {
   v1::NextStep step;
-  step.set_command(absl::StrCat("jettyfleet deploy --continue ", cluster));
-  step.set_effect(absl::StrCat("updates the other nodes; 'jettyfleet rollback ", cluster, "' rolls back instead"));
+  step.set_command(ContinueCommand(report.spec(), report.id(), HintUse::kNow));
+  if (DeploymentRun::WorkOf(report.spec()) != DeploymentRun::Work::kRelease || HasEnded(report.state())) {
+    step.set_effect("goes on with the remaining nodes");
+    return step;
+  }
+  const std::string resource = cluster.releases_size() > 1 ? report.spec().resource() : "";
+  step.set_effect(report.spec().rollout().cannot_go_back()
+                      ? "updates the other nodes"
+                      : absl::StrCat("updates the other nodes; '", RollbackCommand(cluster.cluster(), resource),
+                                     "' rolls back instead"));
   return step;
+}
+
+v1::DeployResult::Progress ProgressOf(const v1::OperationReport& report) {
+  v1::DeployResult::Progress progress;
+  progress.set_nodes(report.nodes_size());
+  for (const v1::NodeReport& node : report.nodes()) {
+    if (node.step() == v1::NODE_STEP_DONE && node.problem().empty()) progress.set_done(progress.done() + 1);
+    if (!node.maintenance().packages().empty()) progress.set_with_new_packages(progress.with_new_packages() + 1);
+    if (node.maintenance().rebooted()) progress.set_rebooted(progress.rebooted() + 1);
+  }
+  return progress;
+}
+
+v1::DeployResult::Outcome OutcomeOfPassed(const v1::DrillSpec& spec) {
+  if (spec.rollout().has_task()) return v1::DeployResult::OUTCOME_PATCHED;
+  if (spec.rollout().restart_only()) return v1::DeployResult::OUTCOME_RESTARTED;
+  return spec.rollout().goes_back() ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_DEPLOYED;
 }
 
 }  // namespace
 
-DeploymentRun::DeploymentRun(Session& session, std::string junit)
-    : session_(session), junit_(std::move(junit)), began_at_(absl::Now()) {}
+DeploymentRun::Work DeploymentRun::WorkOf(const v1::DrillSpec& spec) {
+  if (spec.rollout().has_task()) return Work::kPatch;
+  return spec.rollout().restart_only() ? Work::kRestart : Work::kRelease;
+}
+
+DeploymentRun::DeploymentRun(Session& session, std::string junit, Work work)
+    : session_(session), junit_(std::move(junit)), work_(work), began_at_(absl::Now()) {}
 
 InterruptWatch& DeploymentRun::interrupts() { return interrupts_.has_value() ? *interrupts_ : interrupts_.emplace(); }
 
@@ -106,13 +138,49 @@ const v1::ReleaseStatus* DeploymentRun::release() const {
   return found == cluster_.releases().end() ? nullptr : &*found;
 }
 
-ExitCode DeploymentRun::Deploy(v1::StartRolloutRequest request, absl::Duration wait,
-                               const v1::DurationEstimate& estimate) {
+ExitCode DeploymentRun::FindOpenRollout(std::optional<v1::OperationReport>* report) {
+  v1::ListOperationsResponse all;
+  if (const ExitCode read = ReadOperations(session_, cluster_.cluster(), "rollout", &all); read != kExitYes)
+    return read;
+  const v1::OperationReport* const newest = NewestRollout(all, /*with_catch_ups=*/false);
+  if (newest == nullptr || WorkOf(newest->spec()) != work_) return kExitYes;
+  const v1::RolloutSpec& rollout = newest->spec().rollout();
+  if (!rollout.rolls_back().empty() || rollout.catches_up() || rollout.task().has_by_hand()) return kExitYes;
+  if (!HasEnded(newest->state()) || HasPausedAfterFailure(*newest)) *report = *newest;
+  return kExitYes;
+}
+
+ExitCode DeploymentRun::Continue(const std::string& id, bool is_paused, const std::string& why,
+                                 const std::string& version) {
+  const auto request = RequestOf<v1::ResumeOperationRequest>({.id = id, .version = version, .why = why});
+  v1::ResumeOperationResponse response;
+  // The coordinator checks a given version even if there is nothing to resume.
+  if (is_paused || !version.empty()) {
+    const grpc::Status resumed =
+        Retry(kMayBeAway, [&] { return session_.Call(&FleetStub::ResumeOperation, request, &response); });
+    if (!resumed.ok()) return Refuse(resumed);
+  }
+  const std::string next = response.operation_id().empty() ? id : response.operation_id();
+  if (!is_paused) {
+    PrintError(session_.console(), absl::StrCat(next, " is not paused; following it"));
+    return Follow(next);
+  }
+  // A report from before the end of the pause would be taken for the pause itself.
+  const auto has_gone_on = [](const v1::OperationReport& report) {
+    return report.state() != v1::OPERATION_STATE_PAUSED;
+  };
+  v1::OperationReport report;
+  const ExitCode awaited = Await(next, kUsual, has_gone_on, &report);
+  return awaited == kExitYes ? Follow(next) : awaited;
+}
+
+ExitCode DeploymentRun::Start(v1::StartRolloutRequest request, absl::Duration wait,
+                              const v1::DurationEstimate& estimate) {
   *request.mutable_spec()->mutable_requested_at() = requested_at_;
   v1::StartRolloutResponse response;
   const grpc::Status status = StartRolloutInTurn(session_, interrupts(), std::move(request), wait, &response);
   if (status.error_code() == grpc::FAILED_PRECONDITION && interrupts().interrupted())
-    return FailWith(session_.console(), "interrupted while waiting; the deployment will not start", kExitNo);
+    return FailWith(session_.console(), "interrupted while waiting; the operation will not start", kExitNo);
   return status.ok() ? Follow(response.operation_id(), estimate) : Refuse(status);
 }
 
@@ -128,12 +196,12 @@ grpc::Status DeploymentRun::RequestRollback(v1::RollbackRolloutRequest request, 
 
 std::optional<ExitCode> DeploymentRun::Show(const std::string& id, const v1::DurationEstimate& estimate,
                                             v1::OperationReport* last) {
-  DeployDisplay display(session_, estimate);
+  ProgressDisplay display(session_, ProgressDisplay::AtCanaryPause::kEnds, estimate);
   const OperationToFollow operation{.cluster = cluster_.cluster(), .id = id, .is_known = true};
   if (const auto left = FollowOperation(session_, interrupts(), operation, &display, last)) return left;
   resource_ = last->spec().resource();
   if (!session_.json())
-    session_.console().out << RenderDeploySummary(*last, absl::Now(), session_.console().colour) << std::flush;
+    session_.console().out << RenderClosingLines(*last, absl::Now(), session_.console().colour) << std::flush;
   return std::nullopt;
 }
 
@@ -177,8 +245,7 @@ ExitCode DeploymentRun::Follow(const std::string& id, const v1::DurationEstimate
     }
   }
   const bool goes_back = report_.spec().rollout().goes_back();
-  if (report_.state() == v1::OPERATION_STATE_PASSED)
-    return Finish(goes_back ? v1::DeployResult::OUTCOME_ROLLED_BACK : v1::DeployResult::OUTCOME_DEPLOYED, kExitYes);
+  if (report_.state() == v1::OPERATION_STATE_PASSED) return Finish(OutcomeOfPassed(report_.spec()), kExitYes);
   v1::OperationReport rollback;
   if (const auto left = ShowRollbackOf(id, &rollback)) return *left;
   const bool is_undone = rollback.state() == v1::OPERATION_STATE_PASSED && !goes_back;
@@ -194,13 +261,24 @@ ExitCode DeploymentRun::FollowRollbackOf(const std::string& id) {
 }
 
 ExitCode DeploymentRun::Refuse(const grpc::Status& status) {
-  const ExitCode code = session_.FailMutation(status, "jettyfleet releases");
+  const ExitCode code =
+      session_.FailMutation(status, work_ == Work::kRelease ? "jettyfleet releases" : "jettyfleet status");
   // Nothing is known of the cluster if the coordinator is away, and a mistyped command needs no result.
   if (code != kExitRefused) return code;
   report_.set_state(v1::OPERATION_STATE_REFUSED);
   report_.set_code(ParseRefusalCode(status.error_details()));
   report_.set_reason(status.error_message());
   return Finish(v1::DeployResult::OUTCOME_REFUSED, code);
+}
+
+void DeploymentRun::AddStateOfCluster(v1::DeployResult* result) {
+  if (!ReadStatus(result->cluster(), kFirstContact).ok()) return;
+  if (release() != nullptr) *result->mutable_releases() = release()->groups();
+  for (const v1::ApplicationStatus& application : cluster_.applications()) {
+    if (result->has_progress() && application.resource() == resource_) *result->mutable_application() = application;
+  }
+  // The next step of somebody else's operation is not this command's to advise.
+  if (cluster_.has_next() && cluster_.running_operation().empty()) *result->mutable_next() = cluster_.next();
 }
 
 ExitCode DeploymentRun::Finish(v1::DeployResult::Outcome outcome, ExitCode code) {
@@ -210,12 +288,11 @@ ExitCode DeploymentRun::Finish(v1::DeployResult::Outcome outcome, ExitCode code)
   result.set_operation_id(report_.id());
   result.set_code(report_.code());
   result.set_reason(report_.reason());
-  if (ReadStatus(result.cluster(), kFirstContact).ok()) {
-    if (release() != nullptr) *result.mutable_releases() = release()->groups();
-    // The next step of somebody else's operation is not this command's to advise.
-    if (cluster_.has_next() && cluster_.running_operation().empty()) *result.mutable_next() = cluster_.next();
-  }
-  if (outcome == v1::DeployResult::OUTCOME_PAUSED) *result.mutable_next() = StepAtCanaryPause(result.cluster());
+  if (work_ != Work::kRelease) *result.mutable_progress() = ProgressOf(report_);
+  AddStateOfCluster(&result);
+  const bool can_continue = !result.has_next() && HasPausedAfterFailure(report_) && work_ != Work::kRelease;
+  if (outcome == v1::DeployResult::OUTCOME_PAUSED || can_continue)
+    *result.mutable_next() = StepToContinue(report_, cluster_);
   const Console& console = session_.console();
   console.out << (session_.json() ? ToJsonLine(result) : RenderDeployResult(result, console.colour)) << std::flush;
   if (junit_.empty()) return code;

@@ -1,4 +1,4 @@
-// Has what `deploy` and `rollback` share: one cluster, the operations that are followed on it, and the last line.
+// Has what the everyday commands share: one cluster, the operations that are followed on it, and the last line.
 #ifndef JETTYFLEET_CLIENT_DEPLOY_DEPLOYMENT_RUN_H_
 #define JETTYFLEET_CLIENT_DEPLOY_DEPLOYMENT_RUN_H_
 
@@ -16,8 +16,11 @@ namespace jettyfleet {
 // A method that returns an exit code other than kExitYes has printed why.
 class DeploymentRun {
  public:
+  enum class Work { kRelease, kPatch, kRestart };
+  static Work WorkOf(const v1::DrillSpec& spec);
+
   // `junit` is the path of the file that gets the result. It is empty if none is wanted.
-  DeploymentRun(Session& session, std::string junit);
+  DeploymentRun(Session& session, std::string junit, Work work = Work::kRelease);
 
   // Reads the status of `cluster`, or of the only cluster if the name is empty.
   ExitCode Begin(const std::string& cluster);
@@ -30,8 +33,14 @@ class DeploymentRun {
   // Returns null if jettyfleet has never deployed to the resource.
   const v1::ReleaseStatus* release() const;
 
+  // Resumes the rollout if `is_paused`, and then follows it as Follow does. A given `version` has to be its own.
+  ExitCode Continue(const std::string& id, bool is_paused, const std::string& why, const std::string& version = "");
+
+  // Leaves the cluster's newest rollout in `report` if it does this kind of work, and is running or paused.
+  ExitCode FindOpenRollout(std::optional<v1::OperationReport>* report);
+
   // Starts the rollout in its turn, and follows it as Follow does.
-  ExitCode Deploy(v1::StartRolloutRequest request, absl::Duration wait, const v1::DurationEstimate& estimate);
+  ExitCode Start(v1::StartRolloutRequest request, absl::Duration wait, const v1::DurationEstimate& estimate);
 
   // Sends the request until it is its turn, for `wait` at most.
   grpc::Status RequestRollback(v1::RollbackRolloutRequest request, absl::Duration wait,
@@ -62,9 +71,11 @@ class DeploymentRun {
   // Shows each try of the rollback, if there is one, and leaves the last in `rollback`.
   std::optional<ExitCode> ShowRollbackOf(const std::string& id, v1::OperationReport* rollback);
   InterruptWatch& interrupts();
+  void AddStateOfCluster(v1::DeployResult* result);
 
   Session& session_;
   const std::string junit_;
+  const Work work_;
   const absl::Time began_at_;
   google::protobuf::Timestamp requested_at_;
   // Until an operation may have started, Ctrl-C ends the program.

@@ -1,3 +1,6 @@
+#include <utility>
+
+#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "client/command/follow_operation.h"
@@ -39,12 +42,8 @@ v1::RollbackRolloutRequest RollbackRequest(const DeploymentRun& run, const Argum
   return request;
 }
 
-}  // namespace
-
-ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployArguments& deploy) {
-  DeploymentRun run(session, deploy.junit);
-  if (const ExitCode begun = run.Begin(arguments.cluster); begun != kExitYes) return begun;
-  if (const ExitCode chosen = ChooseResource(run, arguments.resource); chosen != kExitYes) return chosen;
+ExitCode RollBackLatest(DeploymentRun& run, const Arguments& arguments, const DeployArguments& deploy) {
+  Session& session = run.session();
   v1::RollbackRolloutResponse response;
   grpc::Status status = run.RequestRollback(RollbackRequest(run, arguments, deploy.to), deploy.wait, &response);
   if (!status.ok()) return run.Refuse(status);
@@ -66,6 +65,44 @@ ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployA
   if (response.operation_id().empty()) return run.Finish(v1::DeployResult::OUTCOME_ROLLED_BACK, kExitYes);
   return response.rolls_back().empty() ? run.Follow(response.operation_id())
                                        : run.FollowRollbackOf(response.rolls_back());
+}
+
+// Hints name a deployment by its id, so that they cannot undo a later one if they are followed late.
+ExitCode RollBackById(Session& session, const Arguments& arguments, const DeployArguments& deploy) {
+  v1::OperationReport deployment;
+  const auto question = RequestOf<v1::GetOperationRequest>(arguments);
+  if (const grpc::Status read = session.Call(&FleetStub::GetOperation, question, &deployment); !read.ok())
+    return session.Fail(read);
+  DeploymentRun run(session, deploy.junit);
+  if (const ExitCode begun = run.Begin(deployment.spec().cluster()); begun != kExitYes) return begun;
+  run.SetResource(deployment.spec().resource());
+  const v1::ReleaseStatus* const release = run.release();
+  const bool is_latest = release != nullptr && release->deployment().operation_id() == deployment.id();
+  if (is_latest && !HasEnded(deployment.state())) return RollBackLatest(run, arguments, deploy);
+  if (deployment.has_rollback() && !HasEnded(deployment.rollback().state()))
+    return run.FollowRollbackOf(deployment.id());
+  auto request = RequestOf<v1::RollbackRolloutRequest>({.id = deployment.id(), .why = arguments.why});
+  request.set_force(arguments.force);
+  request.set_skip_smoke_test(arguments.skip_smoke_test);
+  v1::RollbackRolloutResponse response;
+  const grpc::Status status = run.RequestRollback(std::move(request), deploy.wait, &response);
+  return status.ok() ? run.FollowRollbackOf(deployment.id()) : run.Refuse(status);
+}
+
+}  // namespace
+
+ExitCode RunRollback(Session& session, const Arguments& arguments, const DeployArguments& deploy) {
+  if (!arguments.id.empty()) return RollBackById(session, arguments, deploy);
+  DeploymentRun run(session, deploy.junit);
+  if (const ExitCode begun = run.Begin(arguments.cluster); begun != kExitYes) {
+    const bool looks_like_version = !arguments.cluster.empty() && absl::ascii_isdigit(arguments.cluster.front());
+    if (begun != kExitUnreachable && looks_like_version && deploy.to.empty()) {
+      PrintError(session.console(), absl::StrCat("to roll back to a version, use --to ", arguments.cluster));
+    }
+    return begun;
+  }
+  if (const ExitCode chosen = ChooseResource(run, arguments.resource); chosen != kExitYes) return chosen;
+  return RollBackLatest(run, arguments, deploy);
 }
 
 }  // namespace jettyfleet

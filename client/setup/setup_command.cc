@@ -19,6 +19,7 @@
 #include "client/setup/local_host.h"
 #include "client/setup/setup_steps.h"
 #include "common/archive/release_kind.h"
+#include "common/balancer_driver.h"
 #include "common/file.h"
 #include "common/render/text.h"
 #include "common/run_command.h"
@@ -157,7 +158,8 @@ void PrintFindings(const SetupProgress& progress, const v1::DescribeResponse& fo
   }
   for (const v1::LoadBalancerDescription& balancer : description.load_balancers()) {
     if (balancer.check_port() != 0) continue;
-    progress.PrintLine("found", absl::StrCat("backend ", balancer.backend(), " on ", balancer.host(), " with ",
+    progress.PrintLine("found", absl::StrCat(balancer.driver(), balancer.driver().empty() ? "" : "'s ", "backend ",
+                                             WithoutDriver(balancer.backend()), " on ", balancer.host(), " with ",
                                              Count(balancer.servers().size(), "server")));
   }
   if (description.has_traffic()) progress.PrintLine("found", "traffic URL " + description.traffic().url());

@@ -207,7 +207,7 @@ absl::Status CheckOtherFile(const std::string& path, const std::string& head) {
   } else if (absl::StartsWith(head, kGzipMagic)) {
     problem = "is compressed, but is not a complete tar archive";
   } else if (absl::StartsWith(head, "!<arch>\ndebian") || absl::StartsWith(head, "\xed\xab\xee\xdb")) {
-    problem = "is an OS package, which must be installed by a task (rollout start --task)";
+    problem = "is an OS package, which must be installed by a task (jettyfleet patch --task)";
   } else if (!is_script && !absl::StrContains(head, '\0')) {
     problem = "is text, and may be an error page";
   }

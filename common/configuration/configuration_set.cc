@@ -128,7 +128,7 @@ absl::Status CheckPushedConfiguration(absl::string_view content) {
   return absl::InvalidArgumentError(
       "the configuration sets file owners or links, or is marked as a copy taken from a node. That is not allowed in "
       "an "
-      "upload; push the directory with 'jettyfleet archive push FOLDER'");
+      "upload; give the directory itself, as in 'jettyfleet deploy FOLDER'");
 }
 
 }  // namespace jettyfleet

@@ -145,6 +145,7 @@ constexpr YamlKey kPaths[] = {
 
 constexpr YamlWord kAffinities[] = {{"cookie", Sessions::AFFINITY_COOKIE},
                                     {"worker-name", Sessions::AFFINITY_WORKER_NAME},
+                                    {"other", Sessions::AFFINITY_OTHER},
                                     {"none", Sessions::AFFINITY_NONE}};
 constexpr YamlWord kStores[] = {{"memory", Sessions::STORE_MEMORY},
                                 {"jdbc", Sessions::STORE_JDBC},

@@ -102,6 +102,8 @@ void CheckCookie(const Spot& at, const Sessions& sessions) {
   const std::string& cookie = sessions.cookie();
   if (sessions.affinity() == Sessions::AFFINITY_NONE) {
     if (!cookie.empty()) at.Fail("affinity none uses no cookie; remove the key");
+  } else if (sessions.affinity() == Sessions::AFFINITY_OTHER) {
+    if (!cookie.empty()) at.Fail("affinity other names no cookie; remove the key");
   } else if (cookie.empty() || cookie.size() > kLongestCookie || !OnlyAlnumAnd("_-.", cookie)) {
     at.Fail("must be 1 to 63 letters, digits, '_', '-' and '.'");
   }
@@ -170,8 +172,8 @@ void CheckPathsAcross(const Spot& at, const v1::ClusterDescription& description)
 
 void CheckSessions(const Spot& at, const Sessions& sessions) {
   // Proto3 keeps numbers that this version has no name for.
-  if (sessions.affinity() < Sessions::AFFINITY_COOKIE || sessions.affinity() > Sessions::AFFINITY_NONE) {
-    at["affinity"].Fail("is missing or unknown; use cookie, worker-name or none");
+  if (sessions.affinity() < Sessions::AFFINITY_COOKIE || sessions.affinity() > Sessions::AFFINITY_OTHER) {
+    at["affinity"].Fail("is missing or unknown; use cookie, worker-name, other or none");
   }
   if (sessions.store() < Sessions::STORE_MEMORY || sessions.store() > Sessions::STORE_APPLICATION) {
     at["store"].Fail("is missing or unknown; use memory, jdbc, file, other, application or none");

@@ -14,7 +14,7 @@ std::string Named(const v1::ArchiveEntry& entry) {
 }  // namespace
 
 std::string RenderArchives(const v1::ListArchivesResponse& response, bool colour) {
-  if (response.entries().empty()) return "no archives; upload one with: jettyfleet archive push\n";
+  if (response.entries().empty()) return "no archives; 'jettyfleet deploy FILE' stores what it deploys\n";
   Table table({{"ARCHIVE"}, {"VERSION"}, {"SIZE", Align::kRight}, {"SHA-256"}, {"PUSHED"}, {"BY"}, {"WHY"}});
   for (const v1::ArchiveEntry& entry : response.entries()) {
     table.AddRow({{entry.name()},

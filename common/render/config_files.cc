@@ -94,4 +94,10 @@ ConfigFiles ApacheConfigFiles(const v1::ClusterDescription& description, const s
   return files;
 }
 
+v1::SessionsDescription::Affinity RenderedAffinity(const v1::ResourceDescription& resource) {
+  const v1::SessionsDescription::Affinity affinity = resource.sessions().affinity();
+  const bool is_open = !resource.has_sessions() || affinity == v1::SessionsDescription::AFFINITY_OTHER;
+  return is_open ? v1::SessionsDescription::AFFINITY_COOKIE : affinity;
+}
+
 }  // namespace jettyfleet

@@ -31,6 +31,10 @@ ConfigFiles NginxConfigFiles(const v1::ClusterDescription& description, const st
 ConfigFiles ApacheConfigFiles(const v1::ClusterDescription& description, const std::string& host,
                               const std::string& key);
 
+// A rendered configuration keeps clients on their nodes by its own cookie, unless the description asks for another
+// means that can be rendered.
+v1::SessionsDescription::Affinity RenderedAffinity(const v1::ResourceDescription& resource);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COMMON_RENDER_CONFIG_FILES_H_

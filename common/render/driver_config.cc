@@ -10,6 +10,7 @@
 #include "absl/strings/str_join.h"
 #include "common/balancer_driver.h"
 #include "common/description/checks.h"
+#include "common/render/config_files.h"
 
 namespace jettyfleet {
 namespace {
@@ -58,13 +59,12 @@ absl::StatusOr<ProxiedBackend> ProxiedBackendOf(const v1::ClusterDescription& de
                         "this load balancer cannot send the PROXY protocol with HTTP requests; use a port without it");
   }
   const v1::SessionsDescription& sessions = resource->sessions();
-  ProxiedBackend backend = {
-      .name = WithoutDriver(balancer.backend()),
-      .resource = *resource,
-      .affinity = resource->has_sessions() ? sessions.affinity() : v1::SessionsDescription::AFFINITY_COOKIE,
-      .cookie = sessions.cookie().empty() ? "JETTYFLEET" : sessions.cookie(),
-      .tls = same_port && resource->health().tls(),
-      .servers = {}};
+  ProxiedBackend backend = {.name = WithoutDriver(balancer.backend()),
+                            .resource = *resource,
+                            .affinity = RenderedAffinity(*resource),
+                            .cookie = sessions.cookie().empty() ? "JETTYFLEET" : sessions.cookie(),
+                            .tls = same_port && resource->health().tls(),
+                            .servers = {}};
   const std::map<std::string, std::string> sorted(balancer.servers().begin(), balancer.servers().end());
   for (const auto& [node, name] : sorted) {
     const auto address = description.addresses().find(node);

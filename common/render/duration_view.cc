@@ -27,6 +27,8 @@ const char* PartyName(v1::TimeSpent::Party party) {
       return "Pacemaker";
     case v1::TimeSpent::PARTY_APPLICATION:
       return "application";
+    case v1::TimeSpent::PARTY_HOST:
+      return "host";
     case v1::TimeSpent::PARTY_TASK:
       return "task";
     case v1::TimeSpent::PARTY_OPERATOR:

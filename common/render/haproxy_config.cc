@@ -16,6 +16,7 @@
 #include "common/health_headers.h"
 #include "common/http/described_request.h"
 #include "common/proto_time.h"
+#include "common/render/config_files.h"
 #include "common/render/fleet_views.h"
 
 namespace jettyfleet {
@@ -202,7 +203,7 @@ std::string CheckLines(const Backend& backend) {
 
 absl::StatusOr<std::string> AffinityLines(const Backend& backend) {
   const Sessions& sessions = backend.resource.sessions();
-  if (!backend.resource.has_sessions() || sessions.affinity() == Sessions::AFFINITY_COOKIE) {
+  if (RenderedAffinity(backend.resource) == Sessions::AFFINITY_COOKIE) {
     const std::string& cookie = sessions.cookie().empty() ? kDefaultCookie : sessions.cookie();
     // A cookie that HAProxy inserts under the name of Jetty's own would replace it, and end every session.
     const bool is_jettys = cookie == kJettysCookie;
@@ -241,8 +242,7 @@ absl::StatusOr<std::string> AffinityLines(const Backend& backend) {
 }
 
 std::string ServerLines(const Backend& backend) {
-  const Sessions& sessions = backend.resource.sessions();
-  const bool by_cookie = !backend.resource.has_sessions() || sessions.affinity() == Sessions::AFFINITY_COOKIE;
+  const bool by_cookie = RenderedAffinity(backend.resource) == Sessions::AFFINITY_COOKIE;
   std::string lines;
   for (const auto& [node, server] : backend.servers) {
     const std::string address = AddressOf(backend.description, node);

@@ -139,11 +139,18 @@ std::string RenderTimeline(const v1::OperationReport& report, absl::Time now);
 
 // The report of a drill or rollout as one HTML file that loads nothing.
 
-// With the timeline where the report has its seconds.
-std::string RenderReportHtml(const v1::OperationReport& report, absl::Time now);
+// With the timeline where the report has its seconds. `cluster` says what runs now and what to do next, if it is known.
+std::string RenderReportHtml(const v1::OperationReport& report, absl::Time now, const v1::ClusterStatus& cluster = {});
+
+// The web page adds these pieces of HTML to a report.
+struct ReportAdditions {
+  std::string progress;
+  std::string predictions;
+};
 
 // What stands in it, for pages that have a frame of their own and this style.
-std::string ReportBody(const v1::OperationReport& report, absl::Time now);
+std::string ReportBody(const v1::OperationReport& report, absl::Time now, const v1::ClusterStatus& cluster,
+                       const ReportAdditions& additions = {});
 absl::string_view ReportStyle();
 
 // JUnit's XML, one test case for each node and one, "end and budget", for the whole. What is not known, of a drill that

@@ -2,6 +2,7 @@
 #include "absl/strings/strip.h"
 #include "common/drill/actions.h"
 #include "common/drill/scenarios.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
@@ -161,7 +162,8 @@ std::string RuleText(const v1::OperationReport& report) {
 
 std::string ReasonText(const v1::OperationReport& report) {
   if (report.state() != v1::OPERATION_STATE_PAUSED) return report.reason();
-  return absl::StrCat(report.reason(), "; to continue, run 'jettyfleet rollout resume ", report.id(), "'");
+  return absl::StrCat(report.reason(), "; to continue, run '",
+                      ContinueCommand(report.spec(), report.id(), HintUse::kLater), "'");
 }
 
 namespace {

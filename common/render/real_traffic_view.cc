@@ -170,7 +170,11 @@ std::string WhatClientsHaveTried(const v1::OperationReport& report) {
   if (!is_counted) {
     return why_uncounted.empty() ? "" : absl::StrCat("real clients' requests were not evaluated: ", why_uncounted);
   }
-  if (requests == 0) return absl::StrCat("no client has tried ", subject, " yet; only test requests were seen");
+  if (requests == 0) {
+    return absl::StrCat("no client has tried ", subject, " yet",
+                        IsCountedByNodes(report) ? ", unless by the page in health.path, whose requests are not counted"
+                                                 : "; only test requests were seen");
+  }
   return absl::StrCat(subject, " answered ", Count(requests, "client request"),
                       errors == 0 ? "" : absl::StrCat(", ", errors, " of them with 5xx"));
 }

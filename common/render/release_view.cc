@@ -2,6 +2,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/deployments.h"
+#include "common/hints.h"
 #include "common/render/fleet_views.h"
 
 namespace jettyfleet {
@@ -83,7 +84,7 @@ std::vector<LabelledLine> ReleaseLines(const v1::ClusterStatus& cluster) {
     lines.push_back({"next", absl::StrCat(cluster.next().command(), "   # ", cluster.next().effect()), Tone::kUnknown});
   } else if (cluster.operation_paused()) {
     // An older coordinator names no next step.
-    lines.push_back({"next", absl::StrCat("jettyfleet rollout resume ", cluster.running_operation()), Tone::kUnknown});
+    lines.push_back({"next", ResumeByIdCommand(cluster.running_operation()), Tone::kUnknown});
   }
   return lines;
 }

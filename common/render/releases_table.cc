@@ -1,6 +1,8 @@
 // Lists what runs where, for `jettyfleet releases`.
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
@@ -8,6 +10,7 @@
 #include "common/deployments.h"
 #include "common/proto_time.h"
 #include "common/render/deploy_view.h"
+#include "common/render/html.h"
 #include "common/render/text.h"
 
 namespace jettyfleet {
@@ -65,6 +68,27 @@ std::string AgoText(absl::Duration age) {
 
 std::string OrDash(const std::string& text) { return text.empty() ? "-" : text; }
 
+Cell EventKindCell(v1::ReleaseEvent::Kind kind) {
+  switch (kind) {
+    case v1::ReleaseEvent::KIND_DEPLOYED:
+      return {"deployed"};
+    case v1::ReleaseEvent::KIND_RESTORED:
+      return {"restored by a rollback"};
+    case v1::ReleaseEvent::KIND_INSTALLED_BY_SITE:
+      return {"put in place without jettyfleet"};
+    case v1::ReleaseEvent::KIND_UNDER_WAY:
+      return {"under way", Tone::kUnknown};
+    case v1::ReleaseEvent::KIND_FAILED:
+      return {"FAILED", Tone::kBad};
+    case v1::ReleaseEvent::KIND_STOPPED:
+      return {"stopped", Tone::kUnknown};
+    case v1::ReleaseEvent::KIND_PARTIAL:
+      return {"deployed to some nodes"};
+    default:
+      return {"unknown", Tone::kUnknown};
+  }
+}
+
 }  // namespace
 
 void AddReleases(const v1::ClusterStatus& cluster, v1::ReleaseList* list) {
@@ -76,6 +100,30 @@ void AddReleases(const v1::ClusterStatus& cluster, v1::ReleaseList* list) {
     *entry->mutable_release() =
         deployed == cluster.releases().end() ? ReportedVersions(cluster, resource.name()) : *deployed;
   }
+}
+
+Table ReleaseHistoryTable(const v1::ReleaseList& list) {
+  const bool has_several = list.releases_size() > 1;
+  std::vector<Column> columns = {{"RELEASE"}, {"RESULT"}, {"WHEN"}, {"BY"}, {"ID"}};
+  if (has_several) columns.insert(columns.begin(), {{"CLUSTER"}, {"RESOURCE"}});
+  Table table(std::move(columns));
+  for (const v1::ReleaseList::Entry& entry : list.releases()) {
+    for (const v1::ReleaseEvent& event : entry.release().history()) {
+      std::vector<Cell> row = {{event.release()},
+                               EventKindCell(event.kind()),
+                               {event.has_at() ? DateTimeText(event.at()) : "-"},
+                               {OrDash(event.by())},
+                               event.operation_id().empty() ? Cell{"-"} : OperationCell(event.operation_id())};
+      if (has_several) row.insert(row.begin(), {Cell{entry.cluster()}, Cell{entry.release().resource()}});
+      table.AddRow(std::move(row));
+    }
+  }
+  return table;
+}
+
+std::string RenderReleaseHistory(const v1::ReleaseList& list, bool colour) {
+  const Table table = ReleaseHistoryTable(list);
+  return table.empty() ? "the coordinator has reported no deployment\n" : table.Render(colour);
 }
 
 std::string RenderReleases(const v1::ReleaseList& list, absl::Time now, bool colour) {

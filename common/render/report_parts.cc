@@ -1,5 +1,6 @@
 #include "common/render/report_parts.h"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -78,7 +79,9 @@ Cell RealTrafficVerdictCell(const v1::RealTrafficReport& traffic) {
   if (traffic.verdict() == v1::RealTrafficReport::VERDICT_NO_WORSE) cell = {"no worse", Tone::kGood};
   if (traffic.verdict() == v1::RealTrafficReport::VERDICT_WORSE) cell = {"WORSE", Tone::kBad};
   if (traffic.verdict() == v1::RealTrafficReport::VERDICT_SITE_PROBLEM) cell = {"site problem", Tone::kUnknown};
-  if (!traffic.reason().empty()) absl::StrAppend(&cell.text, ": ", traffic.reason());
+  // The reason of a node that is worse is the operation's result already.
+  const bool is_worse = traffic.verdict() == v1::RealTrafficReport::VERDICT_WORSE;
+  if (!traffic.reason().empty() && !is_worse) absl::StrAppend(&cell.text, ": ", traffic.reason());
   return cell;
 }
 
@@ -141,6 +144,22 @@ std::string RenderUnitFailures(const v1::OperationReport& report, bool colour) {
                     Paint(Harmless(DescribeUnitFailure(failure)), Tone::kBad, colour),
                     failure.log().empty() ? "; no log lines are available\n" : "; its last log lines:\n",
                     IndentedLines(failure.log()));
+  }
+  return out;
+}
+
+std::string RenderTaskOutput(const v1::OperationReport& report, TaskOutputs which) {
+  constexpr int kShownLines = 12;
+  std::string out;
+  for (const v1::NodeReport& node : report.nodes()) {
+    const v1::MaintenanceFact& task = node.maintenance();
+    const bool has_succeeded =
+        task.phase() == v1::MaintenanceFact::PHASE_OVER && task.result() != v1::MaintenanceFact::RESULT_FAILED;
+    if (task.output().empty() || (has_succeeded && which == TaskOutputs::kOfProblems)) continue;
+    absl::StrAppend(&out, kIndent, Harmless(task.task()), " on ", Harmless(node.node()), ", last output:\n");
+    for (int i = std::max(0, task.output_size() - kShownLines); i < task.output_size(); ++i) {
+      absl::StrAppend(&out, kIndent, kIndent, Harmless(task.output(i)), "\n");
+    }
   }
   return out;
 }

@@ -27,6 +27,10 @@ std::string RenderRolloutFacts(const v1::OperationReport& report, bool colour);
 std::string RenderSmokeTests(const v1::OperationReport& report, bool colour);
 std::string RenderUnitFailures(const v1::OperationReport& report, bool colour);
 
+// Returns the last lines that the task has printed on each node, or only on those where it still runs or has failed.
+enum class TaskOutputs { kAll, kOfProblems };
+std::string RenderTaskOutput(const v1::OperationReport& report, TaskOutputs which);
+
 // Returns the real clients' requests to each updated node, next to its own past and to the nodes with the old release.
 Table OldAndNewTrafficTable(const v1::OperationReport& report);
 

@@ -113,7 +113,7 @@ Table TimesTable(const v1::OperationReport& report) {
     if (node.has_noticed()) notes.push_back(absl::StrCat("the cluster noticed after ", SpanText(true, node.noticed())));
     if (node.has_new_dc()) notes.push_back(absl::StrCat("new DC after ", SpanText(true, node.new_dc())));
     if (!node.instance_went_to().empty()) notes.push_back(absl::StrCat("instance stays on ", node.instance_went_to()));
-    if (!node.problem().empty()) notes.push_back(node.problem());
+    if (!node.problem().empty()) notes.push_back(node.problem() == report.reason() ? "see the result" : node.problem());
     table.AddRow(
         {{node.node()},
          {StepText(node), node.step() == v1::NODE_STEP_DONE && node.problem().empty() ? Tone::kGood : Tone::kUnknown},
@@ -188,27 +188,6 @@ std::vector<std::string> TrafficNotes(const v1::OperationReport& report) {
   return notes;
 }
 
-namespace {
-
-// What a task printed last, where it runs or has failed.
-std::string TaskOutput(const v1::OperationReport& report) {
-  constexpr int kShownLines = 12;
-  std::string out;
-  for (const v1::NodeReport& node : report.nodes()) {
-    const v1::MaintenanceFact& task = node.maintenance();
-    const bool is_well =
-        task.phase() == v1::MaintenanceFact::PHASE_OVER && task.result() != v1::MaintenanceFact::RESULT_FAILED;
-    if (task.output().empty() || is_well) continue;
-    absl::StrAppend(&out, "\n", kIndent, Harmless(task.task()), " on ", Harmless(node.node()), ", last output:\n");
-    for (int i = std::max(0, task.output_size() - kShownLines); i < task.output_size(); ++i) {
-      absl::StrAppend(&out, kIndent, kIndent, Harmless(task.output(i)), "\n");
-    }
-  }
-  return out;
-}
-
-}  // namespace
-
 std::string RenderReport(const v1::OperationReport& report, absl::Time now, bool colour) {
   const Table times = TimesTable(report);
   std::string out = absl::StrCat(
@@ -240,7 +219,7 @@ std::string RenderReport(const v1::OperationReport& report, absl::Time now, bool
     absl::StrAppend(&out, "\n", others.Render(colour, kIndent));
   }
   for (const std::string& note : MoveNotes(report)) absl::StrAppend(&out, kIndent, Harmless(note), "\n");
-  out += TaskOutput(report);
+  if (const std::string output = RenderTaskOutput(report, TaskOutputs::kAll); !output.empty()) out += "\n" + output;
   const std::string audits = RenderAudits(report, colour);
   if (!audits.empty()) absl::StrAppend(&out, "\n", audits);
   if (!report.remarks().empty()) out += "\n";

@@ -254,8 +254,7 @@ std::string RenderRolloutHistory(const v1::ListOperationsResponse& operations, b
     return one->spec().cluster() != rollouts.front()->spec().cluster();
   });
   for (const v1::OperationReport* const rollout : rollouts) AddNodes(*rollout, names, has_several_clusters, &table);
-  return table.empty() ? "no rollout yet; preview one with: jettyfleet rollout plan --archive NAME:VERSION\n"
-                       : table.Render(colour);
+  return table.empty() ? "no rollout yet; preview one with: jettyfleet deploy FILE --dry-run\n" : table.Render(colour);
 }
 
 }  // namespace jettyfleet

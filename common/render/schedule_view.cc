@@ -77,13 +77,12 @@ std::vector<Cell> ScheduleNotes(const v1::ScheduleStatus& schedule) {
   std::vector<Cell> notes;
   if (schedule.has_pause()) notes.push_back({PauseText(schedule.pause(), schedule.cluster()), Tone::kUnknown});
   if (const std::string& failed = schedule.rests_after(); !failed.empty()) {
-    notes.push_back({absl::StrCat("suspended: drill ", failed, " failed. See jettyfleet drill show ", failed,
+    notes.push_back({absl::StrCat("suspended: drill ", failed, " failed. See jettyfleet report ", failed,
                                   ", then jettyfleet schedule resume ", schedule.cluster()),
                      Tone::kBad, OperationCell(failed).link});
   }
   if (const std::string& drill = schedule.operation_id(); !drill.empty()) {
-    notes.push_back(
-        {absl::StrCat("drill running: jettyfleet drill watch ", drill), Tone::kGood, OperationCell(drill).link});
+    notes.push_back({absl::StrCat("drill running: jettyfleet watch ", drill), Tone::kGood, OperationCell(drill).link});
   }
   if (!schedule.waits_for().empty()) {
     notes.push_back({absl::StrCat("open, waiting: ", schedule.waits_for()), Tone::kUnknown});

@@ -10,6 +10,7 @@
 #include "common/deployments.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
+#include "common/render/clients_view.h"
 #include "common/render/fleet_views.h"
 #include "common/render/text.h"
 #include "common/render/wait_view.h"
@@ -62,6 +63,9 @@ bool IsWell(const std::vector<Cell>& resource_cells) {
 std::string Headline(const v1::ClusterStatus& cluster, bool colour) {
   Cell healthy = ClusterHealth(cluster);
   if (healthy.text == "unknown") healthy.text = "health unknown";
+  if (const Cell caveat = ClientCaveat(cluster); healthy.tone == Tone::kGood && !caveat.text.empty()) {
+    healthy = {healthy.text + Harmless(caveat.text), caveat.tone};
+  }
   return absl::StrCat(
       "cluster ", Harmless(cluster.cluster()), ": ", Paint(healthy.text, healthy.tone, colour), "   DC ",
       cluster.dc().empty() ? Paint("unknown", Tone::kUnknown, colour) : Harmless(cluster.dc()), "   quorum ",
@@ -296,7 +300,9 @@ std::string OtherAgentVersions(const v1::ClusterStatus& cluster, const std::stri
 
 std::string RenderCluster(const v1::ClusterStatus& cluster, const std::string& coordinator_version, bool colour) {
   std::string out = Headline(cluster, colour);
-  for (const LabelledLine& line : ReleaseLines(cluster)) {
+  std::vector<LabelledLine> lines = ClientLines(cluster);
+  for (LabelledLine& line : ReleaseLines(cluster)) lines.push_back(std::move(line));
+  for (const LabelledLine& line : lines) {
     absl::StrAppend(&out, kIndent, Paint(Harmless(line.label) + ":", line.tone, colour), " ", Harmless(line.text),
                     "\n");
   }

@@ -3,6 +3,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/hints.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
 
@@ -45,18 +46,13 @@ std::string PackagesText(const Fact& task) {
   return changed == 0 ? "-" : absl::StrCat(changed, " changed");
 }
 
-// "jettyfleet rollout start --task os-update --node node-01 --node node-03".
 std::string StartCommand(const v1::OperationReport& report, const std::string& task,
                          const std::vector<std::string>& nodes) {
-  std::string command = absl::StrCat("'jettyfleet rollout start ", report.spec().cluster(), " --task ", task);
   // A reboot that is still due after another task is made if it is needed.
   const v1::TaskSpec& own = report.spec().rollout().task();
   const bool is_later_reboot = task == "reboot" && own.reboot() != v1::REBOOT_POLICY_ALWAYS;
   const v1::RebootPolicy reboot = is_later_reboot || task != own.name() ? v1::REBOOT_POLICY_IF_NEEDED : own.reboot();
-  if (reboot == v1::REBOOT_POLICY_ALWAYS) command += " --reboot always";
-  if (reboot == v1::REBOOT_POLICY_NEVER) command += " --reboot never";
-  for (const std::string& node : nodes) absl::StrAppend(&command, " --node ", node);
-  return command + "'";
+  return absl::StrCat("'", PatchCommand(report.spec().cluster(), task, reboot, nodes), "'");
 }
 
 // Of the same package on different nodes.
@@ -74,7 +70,7 @@ void AddDifferences(const v1::OperationReport& report, std::vector<std::string>*
       each.push_back(absl::StrCat(version.empty() ? "removed" : version, " on ", absl::StrJoin(names, ", ")));
     }
     notes->push_back(absl::StrCat("the nodes have different versions of ", package, ": ", absl::StrJoin(each, ", "),
-                                  "; their package source changed during the rollout, so start the task again"));
+                                  "; their package source changed meanwhile, so patch again"));
   }
 }
 

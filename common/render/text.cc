@@ -162,14 +162,16 @@ std::string TaskPhaseText(const v1::MaintenanceFact& task) {
 std::string TaskResultText(const v1::MaintenanceFact& task) {
   if (task.phase() != v1::MaintenanceFact::PHASE_OVER) return "";
   const std::string in = task.has_ended_at()
-                             ? absl::StrCat(" in ", SpanText(FromProto(task.ended_at()) - FromProto(task.began_at())))
+                             ? absl::StrCat(" (", SpanText(FromProto(task.ended_at()) - FromProto(task.began_at())),
+                                            " out of the cluster)")
                              : "";
   switch (task.result()) {
     case v1::MaintenanceFact::RESULT_DONE:
-      return absl::StrCat(task.task(), " done", in,
+      return absl::StrCat(task.task(), " done",
                           task.rebooted()                       ? ", rebooted"
                           : task.reboot_due() == v1::ANSWER_YES ? ", needs a reboot"
-                                                                : "");
+                                                                : "",
+                          in);
     case v1::MaintenanceFact::RESULT_NOTHING_TO_DO:
       return absl::StrCat(task.task(), " had nothing to do", task.rebooted() ? ", rebooted" : "");
     case v1::MaintenanceFact::RESULT_FAILED:

@@ -65,7 +65,7 @@ std::string Count(uint64_t number, absl::string_view noun);
 // What the host does now: "running os-update", "rebooting". Empty: its task is over, or it has none.
 std::string TaskPhaseText(const v1::MaintenanceFact& task);
 
-// How it came out: "os-update done in 3m10s, rebooted". Empty while it is under way.
+// How it came out: "os-update done, rebooted (3m10s out of the cluster)". Empty while it is under way.
 std::string TaskResultText(const v1::MaintenanceFact& task);
 
 // Aligned columns of text.

@@ -1,5 +1,6 @@
 #include <algorithm>
 #include <cstdint>
+#include <set>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr double kLeft = 110;
 constexpr double kRight = 1090;
 constexpr double kRow = 30;
+constexpr double kErrorRow = 22;
 constexpr double kPanel = 90;
 constexpr double kGap = 34;
 constexpr double kLetter = 6.4;
@@ -32,6 +34,15 @@ constexpr Phase kWorks = {"works", "task runs"};
 constexpr Phase kReboots = {"reboots", "rebooting"};
 constexpr Phase kReturns = {"returns", "coming back"};
 constexpr Phase kSettles = {"settles", "settling"};
+
+struct ErrorClass {
+  const char* style;
+  const char* name;
+  uint32_t (v1::NodeErrors::*count)() const;
+};
+
+constexpr ErrorClass kErrorClasses[] = {{"client-5xx", "5xx", &v1::NodeErrors::status_5xx},
+                                        {"client-4xx", "4xx", &v1::NodeErrors::status_4xx}};
 
 const Phase& PhaseOf(v1::NodeStep step) {
   switch (step) {
@@ -84,8 +95,9 @@ class Drawing {
         "role=\"img\" aria-labelledby=\"timeline\">"
         "<title id=\"timeline\">%s</title>\n%s%s</svg></div>\n",
         y_ + 8,
-        HtmlText(absl::StrCat("Each node's phases over time, requests and failures per second, and the p99 "
-                              "latency; the tables below have the same figures")),
+        HtmlText(
+            absl::StrCat("Each node's phases and its real clients' errors over time, test requests and failures per "
+                         "second, and the p99 latency; the tables below have the same figures")),
         grid_, body_);
   }
 
@@ -128,7 +140,46 @@ class Drawing {
       }
       AddPhase(phase, since, node.has_ended_at() ? FromProto(node.ended_at()) : to_);
       y_ += kRow;
+      AddClientErrors(node.node());
     }
+    std::set<std::string> others;
+    for (const v1::NodeErrors& errors : report_.seconds().node_errors()) others.insert(errors.node());
+    for (const v1::NodeReport& node : report_.nodes()) others.erase(node.node());
+    for (const std::string& node : others) {
+      Text(kLeft - 8, y_ + kRow / 2 + 4, "end", node);
+      y_ += kRow;
+      AddClientErrors(node);
+    }
+  }
+
+  // Draws a row for each class of status with which the node has answered real clients. All rows have the same scale.
+  void AddClientErrors(const std::string& node) {
+    for (const ErrorClass& kind : kErrorClasses) {
+      uint64_t most = 1;
+      uint64_t total = 0;
+      for (const v1::NodeErrors& errors : report_.seconds().node_errors()) {
+        most = std::max<uint64_t>({most, errors.status_5xx(), errors.status_4xx()});
+        if (errors.node() == node) total += (errors.*kind.count)();
+      }
+      if (total == 0) continue;
+      Text(kLeft - 8, y_ + kErrorRow - 6, "end", absl::StrCat(total, " with ", kind.name), kind.style);
+      for (const v1::NodeErrors& errors : report_.seconds().node_errors()) {
+        if (errors.node() == node && (errors.*kind.count)() > 0) AddErrorBar(errors, kind, most);
+      }
+      y_ += kErrorRow;
+    }
+  }
+
+  void AddErrorBar(const v1::NodeErrors& errors, const ErrorClass& kind, uint64_t most) {
+    const absl::Time at = FromProto(errors.at());
+    const uint32_t count = (errors.*kind.count)();
+    const double height = std::max(5.0, (kErrorRow - 4) * count / static_cast<double>(most));
+    absl::StrAppendFormat(&body_,
+                          "<rect x=\"%.1f\" y=\"%.1f\" width=\"%.1f\" height=\"%.1f\" class=\"%s\"><title>%s: %s with "
+                          "%s</title></rect>\n",
+                          X(at), y_ + kErrorRow - 2 - height,
+                          std::max(2.0, X(at + absl::Seconds(errors.seconds())) - X(at) - 0.5), height, kind.style,
+                          TimeOfDayText(errors.at()), Count(count, "client request"), kind.name);
   }
 
   void AddPhase(const Phase* phase, absl::Time since, absl::Time until) {
@@ -146,7 +197,7 @@ class Drawing {
   void AddRequests() {
     uint64_t most = 1;
     for (const v1::TrafficSecond& row : report_.seconds().rows()) most = std::max(most, PerSecond(row, row.requests()));
-    BeginPanel(absl::StrCat("requests/s"), absl::StrCat(most));
+    BeginPanel("test requests/s", absl::StrCat(most));
     for (const v1::TrafficSecond& row : report_.seconds().rows()) {
       AddBar(row, PerSecond(row, row.requests()), most, "requests");
       // One failure among thousands is what somebody looks for.
@@ -221,6 +272,9 @@ class Drawing {
     std::vector<Phase> phases = {kBefore, kDrains, kLeaves};
     if (report_.spec().rollout().has_task()) phases.insert(phases.end(), {kWorks, kReboots});
     phases.insert(phases.end(), {kReturns, kSettles});
+    if (!report_.seconds().node_errors().empty()) {
+      phases.insert(phases.end(), {{"client-5xx", "real clients' 5xx"}, {"client-4xx", "their 4xx"}});
+    }
     for (const Phase& phase : phases) {
       absl::StrAppendFormat(&body_, "<rect x=\"%.1f\" y=\"%.1f\" width=\"12\" height=\"12\" class=\"%s\"/>\n", x,
                             y_ - 10, phase.style);

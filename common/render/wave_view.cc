@@ -4,6 +4,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "common/render/operation_views.h"
 #include "common/render/text.h"
@@ -89,7 +90,7 @@ std::string RenderFleet(const v1::FleetOperation& operation, bool colour) {
                    operation.reason().empty() ? "" : ": ", Harmless(operation.reason()), "\n");
   if (!operation.paused_by().empty()) {
     absl::StrAppend(&out, kIndent, "paused by ", Harmless(operation.paused_by()),
-                    "; continue with: jettyfleet rollout resume ", Harmless(operation.id()), "\n");
+                    "; continue with: ", Harmless(ResumeByIdCommand(operation.id())), "\n");
   }
   if (watched) {
     absl::StrAppend(&out, kIndent, "wave ", operation.wave(), " watched since ",

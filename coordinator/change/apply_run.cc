@@ -528,8 +528,11 @@ void ApplyRun::Ready(ChangeTurn* turn) {
     return End(absl::InternalError(absl::StrCat("not ready: ", absl::StrJoin(readiness.missing, "; "), given_up)),
                turn);
   }
-  if (turn->now - phase_began_ > ReadyDeadline(turn->view)) {
-    return End(absl::InternalError(absl::StrCat("not ready: ", absl::StrJoin(readiness.missing, "; "))), turn);
+  if (turn->now - phase_began_ > std::max(ReadyDeadline(turn->view), order_.ready_deadline)) {
+    return End(absl::InternalError(absl::StrCat("not ready: ", absl::StrJoin(readiness.missing, "; "),
+                                                "; the description is stored. If the application only needs longer to "
+                                                "start, apply it again with --timeout 15m")),
+               turn);
   }
   const absl::Duration poll = ReadinessPoll(turn->now - phase_began_);
   turn->WatchCluster(poll);

@@ -27,6 +27,8 @@ namespace jettyfleet {
 struct ApplyOrder {
   v1::ClusterDescription description;
   bool allow_disruption = false;
+  // The instances have at least this long to become ready.
+  absl::Duration ready_deadline = absl::ZeroDuration();
 };
 
 // Ends with OK, FailedPrecondition (a gate or what exists refuses, or a step would stop an instance), Aborted (the lock

@@ -397,12 +397,12 @@ std::vector<Check> ClusterChecks() {
       {"cluster.versions", v1::SEVERITY_WARNING, "All nodes run the same version of Pacemaker",
        "crm_mon's mixed_version on the DC",
        "Once an upgraded node is DC, nodes with the older version may be unable to rejoin if they leave the cluster.",
-       "upgrade the other nodes, one at a time (/usr/share/doc/jettyfleet*/cluster.md)", OneVersion, nullptr},
+       "upgrade the other nodes, one at a time (/usr/share/doc/jettyfleet*/reference/nodes.md)", OneVersion, nullptr},
       {"cluster.self-updates", v1::SEVERITY_WARNING, "No node installs updates automatically",
        "the enabled timers of unattended-upgrades and dnf-automatic",
        "Automatic updates restart Corosync and Pacemaker on every node within the same hour.",
-       "run 'systemctl disable --now TIMER' on that node, and install updates with 'jettyfleet rollout start --task "
-       "os-update' (/usr/share/doc/jettyfleet*/patch.md)",
+       "run 'systemctl disable --now TIMER' on that node, and install updates with 'jettyfleet patch CLUSTER' "
+       "(/usr/share/doc/jettyfleet*/patch.md)",
        SelfUpdates, nullptr},
       {"cluster.recheck-interval", v1::SEVERITY_FATAL, "Pacemaker ends expired leases",
        "cluster-recheck-interval in the CIB",

@@ -12,6 +12,7 @@
 #include "absl/strings/str_replace.h"
 #include "common/archive/release_kind.h"
 #include "common/archive/tree_paths.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "common/text.h"
 #include "coordinator/check/check.h"
@@ -148,7 +149,7 @@ Verdict CompareWithWantedRelease(const CheckInput& input, const v1::ResourceDesc
                                  bool accepts_common_release) {
   const Content content = ContentOf(input, resource, &v1::ResourceInspection::archives);
   std::vector<std::string> names;
-  std::string archives;
+  std::vector<std::string> archives;
   std::map<std::string, std::string> problems;
   for (const std::string& target : resource.identity().archives()) {
     const v1::ReleaseHistory::Entry* const wanted = WantedAt(HistoryOf(input.view, resource.name()), target);
@@ -163,7 +164,7 @@ Verdict CompareWithWantedRelease(const CheckInput& input, const v1::ResourceDesc
           absl::StrCat("all nodes have the same ", target, ", which has replaced ", part.name(), " ", part.version()));
     }
     names.push_back(absl::StrCat(part.name(), " ", part.version()));
-    absl::StrAppend(&archives, " --archive ", part.name(), ":", part.version());
+    archives.push_back(absl::StrCat(part.name(), ":", part.version()));
     for (const auto& [node, digest] : digests) {
       if (digest == part.sha256() || IsOfOpenDeployment(input.view, resource.name(), target, digest)) continue;
       problems[node] = absl::StrCat(target, digest.empty() ? " is gone" : " has different content");
@@ -183,8 +184,8 @@ Verdict CompareWithWantedRelease(const CheckInput& input, const v1::ResourceDesc
       absl::StrCat(release, " is in place"), absl::StrCat("somebody has replaced ", release, " without a rollout"));
   if (verdict.passed == v1::ANSWER_NO) {
     verdict.remedy =
-        absl::StrCat(kUnlessMeant, "put ", release, " back: jettyfleet rollout start", archives,
-                     " --why \"it was replaced\"; the rollout saves the current file, so a rollback can restore it");
+        absl::StrCat(kUnlessMeant, "put ", release, " back: ", DeployCommand(input.view.cluster, archives),
+                     " --why \"it was replaced\"; the deployment saves the current file, so a rollback can restore it");
   }
   return verdict;
 }
@@ -414,15 +415,15 @@ std::vector<Check> IdentityChecks() {
        "SHA-256 of each file below the deployment directory, lib/ext and identity.archives. If identity.archives is "
        "not set, the check also covers the jars, WARs or directory tree that the JVM runs",
        "If the archives differ, the version that a client gets depends on which node answers.",
-       "'jettyfleet archive list' shows versions and checksums; deploy the correct version with 'jettyfleet rollout "
-       "start --archive NAME:VERSION'",
+       "'jettyfleet archive list' shows versions and checksums; deploy the correct version with 'jettyfleet deploy "
+       "NAME:VERSION CLUSTER'",
        nullptr, Archives},
       {"identity.release", v1::SEVERITY_WARNING, "Nodes have the release from the last rollout",
        "SHA-256 of the files that jettyfleet has deployed last. A file that the site has replaced on all nodes passes, "
        "as long as all instances answer",
        "A manually copied file does not appear in any report, and a rollback would restore a different file.",
-       "find the correct archive with 'jettyfleet archive list', and deploy it with 'jettyfleet rollout start "
-       "--archive NAME:VERSION'",
+       "find the correct archive with 'jettyfleet archive list', and deploy it with 'jettyfleet deploy "
+       "NAME:VERSION CLUSTER'",
        nullptr, Release},
       {"identity.configuration", v1::SEVERITY_WARNING, "Every node has the same configuration",
        "SHA-256 of the configuration files (in jetty.base or Tomcat's conf), the environment files and the files in "
@@ -441,7 +442,7 @@ std::vector<Check> IdentityChecks() {
       {"identity.packages", v1::SEVERITY_WARNING, "All nodes have the same package versions",
        "the package versions of Pacemaker, Corosync, pcs, Java and Jetty",
        "With mixed versions, Pacemaker is limited to the features of the oldest version.",
-       "run 'jettyfleet rollout start --task os-update', which updates one node at a time", Packages, nullptr},
+       "run 'jettyfleet patch CLUSTER', which updates one node at a time", Packages, nullptr},
       {"identity.kernel", v1::SEVERITY_INFO, "Every node runs the same kernel", "uname and os-release",
        "A different kernel may explain why a node behaves differently.", "reboot the node with the older kernel",
        Kernel, nullptr},

@@ -262,7 +262,7 @@ std::vector<Check> PortChecks() {
       {"http.certificate", v1::SEVERITY_WARNING, "Jetty's own certificate is valid for three more weeks",
        "the certificate that each instance presents on its health port",
        "Once the certificate expires, load balancers and clients that verify it reject the instance.",
-       "renew the certificate in Jetty's keystore, then run 'jettyfleet rollout start --restart'", nullptr,
+       "renew the certificate in Jetty's keystore, then run 'jettyfleet restart CLUSTER'", nullptr,
        InstanceCertificates},
   };
 }

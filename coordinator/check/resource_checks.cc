@@ -361,7 +361,7 @@ std::vector<Check> ResourceChecks() {
        "name that record each node's release",
        "After a rollout, only nodes with the new release may run the application. A node that joins later runs no "
        "instance until it has that release.",
-       "'jettyfleet rollout list' shows whether the node is being updated. 'jettyfleet plan -f cluster.yaml' lists "
+       "'jettyfleet status CLUSTER' shows whether the node is being updated. 'jettyfleet plan -f cluster.yaml' lists "
        "location rules that do not match any archive in the description, and 'apply' removes them",
        nullptr, OfPrimitive<Releases>},
       {"resource.healthy", v1::SEVERITY_FATAL, "No instance is blocked, failed, unmanaged or disabled",

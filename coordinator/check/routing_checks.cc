@@ -197,7 +197,9 @@ std::vector<Check> RoutingChecks() {
        "identified by a cookie or traffic.node_pattern, or else by the counters of the load balancer or of the node's "
        "agent",
        "Clients may be unable to reach a node even though the cluster reports it as healthy.",
-       "run 'jettyfleet route show' and 'jettyfleet verify'", Reach, nullptr},
+       "run 'jettyfleet route show'. If the load balancer chooses the node by the client's address, one host cannot "
+       "test this; silence the check in the description",
+       Reach, nullptr},
       SavedStatesCheck(),
       BalancerSettingsCheck(),
   };

@@ -1,5 +1,6 @@
 #include <map>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "coordinator/check/check.h"
@@ -38,9 +39,16 @@ bool NoneOfJettys(const v1::ResourceDescription& resource) {
 }
 // Any node may answer: nobody promises that a client stays where its session is.
 bool NoAffinity(const v1::ResourceDescription& resource) {
-  return resource.sessions().affinity() == Sessions::AFFINITY_NONE ||
-         resource.sessions().affinity() == Sessions::AFFINITY_UNSPECIFIED;
+  return resource.sessions().affinity() == Sessions::AFFINITY_NONE;
 }
+
+// A fault that only a site without affinity has is no fact while the description does not say whether there is any.
+Seen BadWithoutAffinity(const v1::ResourceDescription& resource, const std::string& text) {
+  if (resource.has_sessions()) return Bad(text);
+  return NotSeen(absl::StrCat(text, "; the description has no 'sessions' section, so the affinity is unknown"));
+}
+
+bool HasAffinity(const v1::ResourceDescription& resource) { return resource.has_sessions() && !NoAffinity(resource); }
 
 Verdict NoJettyConfiguration() { return NotApplicable("this check works only with a standalone Jetty"); }
 
@@ -109,7 +117,7 @@ Verdict WorkerNames(const CheckInput& input, const v1::ResourceDescription& reso
 Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
   if (Alone(input)) return Passed("the cluster has only one node");
-  if (!NoAffinity(resource)) return Passed("affinity keeps each client on the node that has its session");
+  if (HasAffinity(resource)) return Passed("affinity keeps each client on the node that has its session");
   if (RunsOtherServer(input, resource)) {
     if (!resource.has_sessions()) return Unknown("the description has no 'sessions' section");
     if (!IsDescribedAsLocal(resource)) return NoJettyConfiguration();
@@ -117,8 +125,8 @@ Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resour
   }
   return OnEachJetty(
       input, resource,
-      [](const v1::SessionConfigurationFact& sessions) {
-        return sessions.store() == "memory" ? Bad(Words(sessions)) : Good(Words(sessions));
+      [&resource](const v1::SessionConfigurationFact& sessions) {
+        return sessions.store() == "memory" ? BadWithoutAffinity(resource, Words(sessions)) : Good(Words(sessions));
       },
       "no node keeps its sessions only in memory",
       "logins are lost when a client moves to another node: there is no affinity, and sessions are kept only in "
@@ -128,11 +136,13 @@ Verdict LoginLoop(const CheckInput& input, const v1::ResourceDescription& resour
 Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (RunsOtherServer(input, resource)) return NoJettyConfiguration();
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
-  if (Alone(input) || !NoAffinity(resource)) return Passed("affinity keeps each session on one node");
+  if (Alone(input) || HasAffinity(resource)) return Passed("affinity keeps each session on one node");
   return OnEachJetty(
       input, resource,
-      [](const v1::SessionConfigurationFact& sessions) {
-        return IsExternal(sessions.store()) && sessions.cache() != "null" ? Bad(Words(sessions)) : Good(Words(sessions));
+      [&resource](const v1::SessionConfigurationFact& sessions) {
+        return IsExternal(sessions.store()) && sessions.cache() != "null"
+                   ? BadWithoutAffinity(resource, Words(sessions))
+                   : Good(Words(sessions));
       },
       "no node uses a locally cached copy of a session",
       "session updates are lost because Jetty uses locally cached sessions");
@@ -141,14 +151,15 @@ Verdict StaleCopies(const CheckInput& input, const v1::ResourceDescription& reso
 Verdict Flushed(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (RunsOtherServer(input, resource)) return NoJettyConfiguration();
   if (NoneOfJettys(resource)) return Passed("Jetty keeps no sessions");
-  if (Alone(input) || !NoAffinity(resource)) return Passed("affinity keeps each session on one node");
+  if (Alone(input) || HasAffinity(resource)) return Passed("affinity keeps each session on one node");
   return OnEachJetty(
       input, resource,
-      [](const v1::SessionConfigurationFact& sessions) {
+      [&resource](const v1::SessionConfigurationFact& sessions) {
         if (!IsExternal(sessions.store())) return Good(Words(sessions));
         const std::string flush = SettingOf(sessions.properties(), "jetty.session.flushOnResponseCommit").value_or("");
         return flush == "true" ? Good("flushOnResponseCommit=true")
-                               : Bad(absl::StrCat("flushOnResponseCommit=", flush.empty() ? "not set" : flush));
+                               : BadWithoutAffinity(resource, absl::StrCat("flushOnResponseCommit=",
+                                                                           flush.empty() ? "not set" : flush));
       },
       "sessions are stored before the response is sent",
       "session updates can be lost because Jetty sends the response before storing the session");
@@ -166,6 +177,7 @@ Verdict FileStore(const CheckInput& input, const v1::ResourceDescription& resour
         if (sessions.store() != "file") return Good(Words(sessions));
         if (!shared.empty()) return Bad(shared);
         if (NoAffinity(resource)) return Bad("store file, without affinity");
+        if (!HasAffinity(resource)) return BadWithoutAffinity(resource, "store file");
         return unknown.empty() ? Good("store file, with affinity") : NotSeen(unknown);
       },
       "no node depends on session files of other nodes",
@@ -215,6 +227,13 @@ Verdict StoreReachable(const CheckInput& input, const v1::ResourceDescription& r
       "every node can reach the session store", "the session store is unreachable");
 }
 
+bool IsServedWithoutSessions(const TrafficLook& look) {
+  return look.reach.usable.ok() && !look.sessions.empty() && absl::c_all_of(look.sessions, [](const WalkAnswer& walk) {
+           return walk.usable.ok() && walk.requests > 0 && walk.failures == 0 &&
+                  walk.kept + walk.moved + walk.regressed + walk.lost == 0;
+         });
+}
+
 // Measured by clients that keep their cookies, and not read from the load balancer's configuration.
 Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resource) {
   if (NoSessions(resource)) return Passed("the application keeps no sessions");
@@ -225,6 +244,9 @@ Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resourc
         "behind a load balancer");
   }
   const bool may_move = resource.sessions().affinity() == Sessions::AFFINITY_NONE;
+  if (absl::c_all_of(input.traffic, IsServedWithoutSessions)) {
+    return NotApplicable("traffic.url starts no session; give a page that does to measure the affinity");
+  }
   Verdict verdict;
   verdict.passed = v1::ANSWER_YES;
   for (const TrafficLook& look : input.traffic) {
@@ -270,7 +292,7 @@ Verdict Affinity(const CheckInput& input, const v1::ResourceDescription& resourc
 
 std::vector<Check> SessionChecks() {
   static constexpr char kAffinity[] =
-      "configure session affinity on the load balancer as shown by 'jettyfleet route render', and set "
+      "configure session affinity on the load balancer, such as a cookie in HAProxy or ip_hash in nginx, and set "
       "sessions.affinity in the description";
   return {
       {"sessions.declared", v1::SEVERITY_WARNING, "The description states how sessions are kept",

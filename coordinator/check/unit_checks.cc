@@ -201,7 +201,9 @@ std::vector<Check> UnitChecks() {
       {"unit.restart", v1::SEVERITY_WARNING, "systemd does not restart the unit",
        "the unit's Restart= setting, on nodes where it is running",
        "If systemd restarts the unit automatically, Pacemaker does not notice that the unit failed.",
-       "remove drop-ins that set Restart; Pacemaker sets Restart=no when it starts the unit", nullptr, NoRestart},
+       "Pacemaker sets Restart=no when it next starts the unit, as in 'jettyfleet restart'; if the setting remains, "
+       "remove the drop-in that has it",
+       nullptr, NoRestart},
       {"unit.remains-active", v1::SEVERITY_FATAL, "The unit stops when Jetty exits",
        "the unit's RemainAfterExit property",
        "Pacemaker monitors the unit. If the unit stays active after Jetty has died, nothing restarts Jetty.",

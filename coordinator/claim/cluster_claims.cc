@@ -28,6 +28,10 @@ std::string ClusterClaims::InUse(const std::string& cluster) const {
   const auto held = holders_.find(cluster);
   if (held == holders_.end()) return "";
   const Claimant& holder = held->second;
+  // An abort would leave a deployment's release in service, and `watch` names the right way to stop any rollout.
+  if (holder.abort != nullptr && OperationKindOf(holder.id) == "rollout") {
+    return absl::StrCat(Holds(cluster, holder), "; follow it with '", FollowCommand(cluster, holder.id), "'");
+  }
   return absl::StrCat(Holds(cluster, holder),
                       holder.abort == nullptr ? "; it ends within about a minute, so try again then"
                                               : absl::StrCat("; follow it with '", FollowCommand(cluster, holder.id),

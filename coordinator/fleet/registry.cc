@@ -44,8 +44,9 @@ void EraseIf(Facts* facts, IsGone is_gone) {
 
 void MoveBackHost(absl::Duration by, HostView* host) {
   Freshness& fresh = host->fresh;
-  for (absl::Time* const time : {&host->connected_at, &host->last_heard_at, &fresh.cluster, &fresh.cib, &fresh.units,
-                                 &fresh.http, &fresh.lb_servers, &fresh.next, &fresh.arrivals, &fresh.responses}) {
+  for (absl::Time* const time :
+       {&host->connected_at, &host->last_heard_at, &fresh.cluster, &fresh.cib, &fresh.units, &fresh.http,
+        &fresh.lb_servers, &fresh.next, &fresh.arrivals, &fresh.responses, &fresh.logs}) {
     *time -= by;
   }
 }
@@ -351,6 +352,7 @@ void Registry::TakeObserved(const HostKey& key, const v1::Observe& observe, absl
   raise(observe.next(), &host.fresh.next);
   raise(observe.arrivals(), &host.fresh.arrivals);
   raise(observe.responses(), &host.fresh.responses);
+  raise(observe.logs(), &host.fresh.logs);
   SpreadLoadBalancer(key);
 }
 

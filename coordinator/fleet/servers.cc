@@ -167,4 +167,15 @@ std::string OtherBackendWords(const std::string& other, const v1::LoadBalancerDe
       ", but is missing from the description, so its clients are not drained; add it to load_balancers");
 }
 
+std::string WhySessionsCannotBeDrained(const ClusterView& view, const std::string& resource, const std::string& node) {
+  const std::vector<ServerRef> servers = resource.empty() ? ServersOf(view, node) : ServersFor(view, resource, node);
+  if (servers.empty()) return "the description has no load balancer";
+  for (const ServerRef& server : servers) {
+    if (!server.SeenSince(absl::InfinitePast()) || server.kind().CanDrainSessions(*server.fact)) continue;
+    return absl::StrCat(server.kind().IsSteeredOnEachNode() ? "a check port" : "the load balancer on " + server.host,
+                        " cannot keep a drained node's users on that node");
+  }
+  return "";
+}
+
 }  // namespace jettyfleet

@@ -73,6 +73,10 @@ std::vector<ServerRef> ServersOf(const ClusterView& view, const std::string& nod
 // Servers of one resource.
 std::vector<ServerRef> ServersFor(const ClusterView& view, const std::string& resource, const std::string& node);
 
+// Says why the node's load balancers cannot wait for its users to become idle, or returns "" if nothing is known
+// against it. An empty `resource` or `node` stands for all.
+std::string WhySessionsCannotBeDrained(const ClusterView& view, const std::string& resource, const std::string& node);
+
 // Empty: the description gives none.
 std::string DescribedAddress(const ClusterView& view, const std::string& node);
 

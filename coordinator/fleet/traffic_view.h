@@ -88,6 +88,8 @@ struct TrafficView {
 
   // These compare each node that a rollout has updated with the other nodes, in the order of the updates.
   std::vector<v1::RealTrafficReport> real_traffic;
+  // These are the errors of the operation's own application over time.
+  std::vector<v1::NodeErrors> node_errors;
   // This is set while the comparison of real traffic needs more requests, so that the bake time is extended.
   std::optional<AwaitedRealTraffic> real_traffic_awaits;
   // This is set while the second nodes must not stop yet, because the first ones have not been judged.

@@ -30,6 +30,7 @@ struct Freshness {
   absl::Time next = absl::InfinitePast();
   absl::Time arrivals = absl::InfinitePast();
   absl::Time responses = absl::InfinitePast();
+  absl::Time logs = absl::InfinitePast();
 };
 
 struct HostView {

@@ -1,6 +1,7 @@
 #include "coordinator/hold/drained_load.h"
 
 #include "absl/strings/str_cat.h"
+#include "coordinator/fleet/balancer/balancer_kind.h"
 
 namespace jettyfleet {
 namespace {
@@ -20,6 +21,7 @@ bool KeepsClients(const v1::LbServerFact& server) {
 
 void DrainedLoad::Add(const v1::LbServerFact& server) {
   connections_ += server.current_sessions();
+  may_maint_cut_requests_ = may_maint_cut_requests_ || KindOfBackend(server.backend()).MayMaintCutRequests(server);
   is_change_pending_ = is_change_pending_ || server.change_pending();
   if (time_.idle > absl::ZeroDuration() && !IsIdleFor(server, time_.idle)) is_visited_ = true;
 }
@@ -30,7 +32,8 @@ void DrainedLoad::AddCountOfNode(std::optional<uint64_t> connections) {
 }
 
 bool DrainedLoad::IsOver(absl::Duration drained_for) const {
-  return IsEmpty() && !is_visited_ && drained_for >= time_.least;
+  const bool can_go_on = time_.waits_in_maint && !may_maint_cut_requests_ && !is_change_pending_;
+  return (IsEmpty() || can_go_on) && !is_visited_ && drained_for >= time_.least;
 }
 
 std::string DrainedLoad::Text() const {

@@ -16,6 +16,9 @@ struct DrainTime {
   absl::Duration least;
   // No request has come for so long. A drained server gets those of people who have a session there, and no others.
   absl::Duration idle;
+  // The caller goes on to wait for open requests in maint. A server in drain keeps getting the requests of its sticky
+  // sessions, so its connections are then waited for only if maint may cut them.
+  bool waits_in_maint = false;
 
   bool is_given() const { return least > absl::ZeroDuration() || idle > absl::ZeroDuration(); }
 };
@@ -49,6 +52,7 @@ class DrainedLoad {
   bool is_visited_ = false;
   bool is_uncounted_ = false;
   bool is_change_pending_ = false;
+  bool may_maint_cut_requests_ = false;
 };
 
 }  // namespace jettyfleet

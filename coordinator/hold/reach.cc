@@ -16,11 +16,15 @@ struct FactAccess {
   void (v1::Observe::*ask)(bool);
 };
 // In the order of Reach::Fact.
-constexpr FactAccess kFacts[] = {
-    {&Freshness::cluster, &v1::Observe::set_cluster},       {&Freshness::cib, &v1::Observe::set_cib},
-    {&Freshness::units, &v1::Observe::set_units},           {&Freshness::http, &v1::Observe::set_http},
-    {&Freshness::lb_servers, &v1::Observe::set_lb_servers}, {&Freshness::next, &v1::Observe::set_next},
-    {&Freshness::arrivals, &v1::Observe::set_arrivals},     {&Freshness::responses, &v1::Observe::set_responses}};
+constexpr FactAccess kFacts[] = {{&Freshness::cluster, &v1::Observe::set_cluster},
+                                 {&Freshness::cib, &v1::Observe::set_cib},
+                                 {&Freshness::units, &v1::Observe::set_units},
+                                 {&Freshness::http, &v1::Observe::set_http},
+                                 {&Freshness::lb_servers, &v1::Observe::set_lb_servers},
+                                 {&Freshness::next, &v1::Observe::set_next},
+                                 {&Freshness::arrivals, &v1::Observe::set_arrivals},
+                                 {&Freshness::responses, &v1::Observe::set_responses},
+                                 {&Freshness::logs, &v1::Observe::set_logs}};
 
 // By what the usual limits of the cluster's tools are multiplied: as the operator said, or else by what the host needed
 // when it was last asked about its cluster, which may double them.

@@ -87,7 +87,7 @@ class Reach {
     decision_.traffic.push_back({kind, window});
   }
 
-  enum class Fact { kCluster, kCib, kUnits, kHttp, kLbServers, kNext, kArrivals, kResponses };
+  enum class Fact { kCluster, kCib, kUnits, kHttp, kLbServers, kNext, kArrivals, kResponses, kLogs };
   // Asks `host` for a fact that is older than `age`, and wakes up when it will be. A fact older than `since` is asked
   // for at once.
   void Ask(const HostView& host, Fact fact, absl::Duration age, absl::Time since = absl::InfinitePast());

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "common/certificate_notice.h"
 #include "common/drill/scenarios.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
@@ -200,8 +201,8 @@ v1::Notice PausedNotice(const Operation& operation) {
   v1::Notice notice = Make(operation, "", "rollout-paused", "");
   notice.set_severity("warning");
   notice.set_text(absl::StrCat("rollout ", operation.id, " on ", operation.cluster, " is paused by ",
-                               operation.paused_by, "; to continue, run 'jettyfleet rollout resume ", operation.id,
-                               "'"));
+                               operation.paused_by, "; to continue, run '",
+                               ContinueCommand(operation.spec, operation.id, HintUse::kLater), "'"));
   return notice;
 }
 

@@ -26,7 +26,8 @@ function say(text) {
  * @param {Element} next
  */
 function become(now, next) {
-  for (const { name } of Array.from(now.attributes)) if (!next.hasAttribute(name)) now.removeAttribute(name);
+  // Details that the user has unfolded stay open.
+  for (const { name } of Array.from(now.attributes)) if (!next.hasAttribute(name) && name !== "open") now.removeAttribute(name);
   for (const { name, value } of Array.from(next.attributes)) if (now.getAttribute(name) !== value) now.setAttribute(name, value);
   const wanted = Array.from(next.childNodes);
   wanted.forEach((child, index) => {

@@ -13,6 +13,8 @@
 #include "absl/strings/str_split.h"
 #include "common/deployments.h"
 #include "common/proto_time.h"
+#include "common/render/clients_view.h"
+#include "common/render/deploy_view.h"
 #include "common/render/fleet_views.h"
 #include "common/render/html.h"
 #include "common/render/operation_views.h"
@@ -26,6 +28,7 @@ namespace {
 // More rows than anybody reads; a search finds the others.
 constexpr std::size_t kMostRows = 200;
 constexpr std::size_t kOperationsOnClusterPage = 10;
+constexpr int kReleasesOnClusterPage = 10;
 
 std::string Heading(absl::string_view text) { return absl::StrCat("<h1>", HtmlText(text), "</h1>\n"); }
 
@@ -123,6 +126,27 @@ std::string Who(const v1::JournalRecord& record) {
   return absl::StartsWith(record.who(), "coordinator ") ? "coordinator" : record.who();
 }
 
+Table LatestReleasesTable(const v1::ClusterStatus& cluster) {
+  v1::ReleaseList list;
+  AddReleases(cluster, &list);
+  for (v1::ReleaseList::Entry& entry : *list.mutable_releases()) {
+    auto& history = *entry.mutable_release()->mutable_history();
+    if (history.size() > kReleasesOnClusterPage) history.erase(history.begin() + kReleasesOnClusterPage, history.end());
+  }
+  return ReleaseHistoryTable(list);
+}
+
+std::string CoordinatorTroublesHtml(const v1::GetStatusResponse& status) {
+  // Each part of the answer has them.
+  std::set<std::string> troubles;
+  for (const std::string& trouble : status.troubles()) troubles.insert(absl::StrCat("The coordinator's ", trouble));
+  return HtmlList({troubles.begin(), troubles.end()}, "bad");
+}
+
+std::string CoordinatorHostsHtml(const std::string& coordinator) {
+  return coordinator.empty() ? "" : absl::StrCat("<p>", HtmlText(coordinator), ".</p>\n");
+}
+
 constexpr std::pair<const char*, const char*> kParts[] = {
     {"/", "Clusters"}, {"/operations", "Drills and rollouts"}, {"/schedules", "Schedules"}, {"/journal", "Journal"}};
 
@@ -160,10 +184,7 @@ PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, 
   }
   std::string content =
       absl::StrCat(Heading("Clusters"), Verdict(FleetVerdict(clusters.size(), bad, unknown, unfinished, planned)));
-  // Each part of the answer has them.
-  std::set<std::string> troubles;
-  for (const std::string& trouble : all.troubles()) troubles.insert(absl::StrCat("The coordinator's ", trouble));
-  if (!troubles.empty()) absl::StrAppend(&content, HtmlList({troubles.begin(), troubles.end()}, "bad"));
+  content += CoordinatorTroublesHtml(all);
   if (!clusters.empty()) absl::StrAppend(&content, SearchForm(search));
   if (found == 0 && !clusters.empty()) {
     absl::StrAppend(&content, "<p>No cluster matches your search.</p>\n");
@@ -174,19 +195,23 @@ PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, 
   if (found > kMostRows) {
     absl::StrAppend(&content, "<p>And ", found - kMostRows, " more: search for them.</p>\n");
   }
-  if (!coordinator.empty()) absl::StrAppend(&content, "<p>", HtmlText(coordinator), ".</p>\n");
+  content += CoordinatorHostsHtml(coordinator);
   return {"Clusters", std::move(content), "*"};
 }
 
 PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsResponse& operations, absl::Time now) {
   const Cell health = ClusterHealth(cluster);
-  const Cell healthy = health.tone == Tone::kGood            ? Cell{"Healthy", Tone::kGood}
+  const Cell caveat = ClientCaveat(cluster);
+  const Cell healthy = health.tone == Tone::kGood
+                           ? Cell{"Healthy" + caveat.text, caveat.text.empty() ? Tone::kGood : caveat.tone}
                        : health.tone == Tone::kBad           ? Cell{"Not healthy", Tone::kBad}
                        : cluster.healthy() == v1::ANSWER_YES ? Cell{"Rollout unfinished", Tone::kUnknown}
                        : cluster.planned().empty()           ? Cell{"Unknown", Tone::kUnknown}
                                                              : Cell{"As planned", Tone::kUnknown};
   std::vector<std::string> releases;
-  for (const LabelledLine& line : ReleaseLines(cluster)) releases.push_back(absl::StrCat(line.label, ": ", line.text));
+  for (const auto& lines : {ClientLines(cluster), ReleaseLines(cluster)}) {
+    for (const LabelledLine& line : lines) releases.push_back(absl::StrCat(line.label, ": ", line.text));
+  }
   const Cell quorum = AnswerCell(cluster.quorum());
   std::string content =
       absl::StrCat(Heading(absl::StrCat("Cluster ", cluster.cluster())), Verdict(healthy), HtmlList(releases, ""),
@@ -205,10 +230,20 @@ PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsR
                               "No node agent has connected yet.")),
       HtmlSection("Load balancers", IfAny(LoadBalancersTable(cluster), "Each load balancer and its agent")),
       HtmlSection("Failures", Preformatted(RenderFailures(cluster, /*colour=*/false))),
+      HtmlSection("Releases", IfAny(LatestReleasesTable(cluster), "Newest first")),
       HtmlSection("Drills and rollouts",
                   Or(IfAny(OperationsTable(operations, kOperationsOnClusterPage, now), "Newest first"), "None yet.")),
       "<p><a href=\"", HtmlText(AddressOf("/journal/", cluster.cluster())), "\">Cluster journal</a></p>\n");
   return {absl::StrCat("Cluster ", cluster.cluster()), std::move(content), cluster.cluster()};
+}
+
+PageView OnlyClusterPage(const v1::GetStatusResponse& status, const v1::ListOperationsResponse& operations,
+                         const std::string& coordinator, absl::Time now) {
+  PageView page = ClusterPage(status.clusters(0), operations, now);
+  page.content = absl::StrCat(CoordinatorTroublesHtml(status), page.content, CoordinatorHostsHtml(coordinator));
+  // A second cluster may appear.
+  page.follows = "*";
+  return page;
 }
 
 PageView OperationsPage(const v1::ListOperationsResponse& operations, absl::Time now) {
@@ -225,18 +260,15 @@ PageView OperationsPage(const v1::ListOperationsResponse& operations, absl::Time
 PageView OperationPage(const v1::OperationReport& report, const v1::ClusterStatus& cluster,
                        const std::vector<v1::JournalRecord>& records, absl::Time now) {
   const bool ended = HasEnded(report.state());
-  const bool is_rolling_back = report.has_rollback() && !HasEnded(report.rollback().state());
-  std::string content = ReportBody(report, now);
-  if (HasProgressToShow(report)) {
-    // The progress goes between the report's verdict and its list of facts.
-    content.insert(std::min(content.find("<dl>"), content.size()), RolloutProgressHtml(report, cluster, now));
-  }
+  std::string content =
+      ReportBody(report, now, cluster,
+                 {.progress = HasProgressToShow(report) ? RolloutProgressHtml(report, cluster, now) : "",
+                  .predictions = HtmlList(Predictions(records))});
   if (!ended) {
     absl::StrAppend(&content, HtmlSection("Taken out of service by this operation",
                                           Or(HtmlList(Holds(report.id(), cluster, now)), "Nothing at the moment.")));
   }
-  absl::StrAppend(&content, HtmlSection("What Pacemaker was expected to do", HtmlList(Predictions(records))),
-                  "<p><a href=\"", HtmlText(AddressOf("/report/", report.id())),
+  absl::StrAppend(&content, "<p><a href=\"", HtmlText(AddressOf("/report/", report.id())),
                   "\" download>Download this report</a> &middot; <a href=\"",
                   HtmlText(AddressOf("/cluster/", report.spec().cluster())), "\">View cluster</a>");
   if (report.has_rollback()) {
@@ -245,7 +277,7 @@ PageView OperationPage(const v1::OperationReport& report, const v1::ClusterStatu
   }
   content += "</p>\n";
   return {absl::StrCat(WhatText(report.spec()), ": ", StateCell(report.state()).text), std::move(content),
-          ended && !is_rolling_back ? "" : report.spec().cluster()};
+          report.spec().cluster()};
 }
 
 PageView SchedulesPage(const v1::ListSchedulesResponse& schedules) {

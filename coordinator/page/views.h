@@ -28,6 +28,9 @@ PageView FleetPage(const v1::GetStatusResponse& all, const std::string& search, 
                    const RunningRollouts& rollouts = {});
 // With the newest operations on it.
 PageView ClusterPage(const v1::ClusterStatus& cluster, const v1::ListOperationsResponse& operations, absl::Time now);
+// This is the home page of a user who sees only one cluster. `coordinator` is as for FleetPage.
+PageView OnlyClusterPage(const v1::GetStatusResponse& status, const v1::ListOperationsResponse& operations,
+                         const std::string& coordinator, absl::Time now);
 PageView OperationsPage(const v1::ListOperationsResponse& operations, absl::Time now);
 // `cluster` has what the operation holds right now; `records` are its own.
 PageView OperationPage(const v1::OperationReport& report, const v1::ClusterStatus& cluster,

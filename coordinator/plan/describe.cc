@@ -460,6 +460,7 @@ void DescribeReleases(const std::string& node, const v1::ActionResult& answer, D
         FindBy(answer.inspection().resources(), &v1::ResourceInspection::resource, resource.name());
     std::string why = answer.message();
     if (inspected != nullptr) {
+      result->inspected[resource.name()] = *inspected;
       for (const std::string& path : ReleasePathsIn(*inspected)) resource.mutable_identity()->add_archives(path);
       const MaybeProblem problem = FindProblem(result->description);
       if (resource.has_identity() && !problem.has_value()) continue;

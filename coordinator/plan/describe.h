@@ -11,6 +11,7 @@
 #include "coordinator/fleet/view.h"
 #include "proto/action.pb.h"
 #include "proto/description.pb.h"
+#include "proto/inspection.pb.h"
 
 namespace jettyfleet {
 
@@ -29,6 +30,16 @@ struct DescribeResult {
   };
   // The health checks of these resources are guesses, which a load balancer's own check may replace.
   std::map<std::string, Guess> guesses;
+  // These two are about the resources that the stored description does not have. One has what a node has reported.
+  std::map<std::string, v1::ResourceInspection> inspected;
+  // The other has the backends that lead to the resource.
+  std::map<std::string, std::vector<v1::BackendFact>> backends;
+  // Clients may reach the only resource by these URLs, the most likely first. Each leads to the `path` of the nodes.
+  struct UrlCandidate {
+    std::string url;
+    std::string path;
+  };
+  std::vector<UrlCandidate> url_candidates;
 };
 
 // Describes each "systemd:jetty..." primitive in the CIB of the DC with quorum, under its own id. What a CIB does not

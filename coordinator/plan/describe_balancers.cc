@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <set>
 #include <utility>
@@ -10,6 +11,9 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
+#include "common/archive/release_kind.h"
+#include "common/balancer_driver.h"
 #include "common/description/validate.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
@@ -18,6 +22,10 @@
 
 namespace jettyfleet {
 namespace {
+
+constexpr std::size_t kMaxUrlCandidates = 6;
+constexpr char kNoUrlRemark[] =
+    "no traffic.url was found, so no test requests would be sent; give a URL that your clients use with --url";
 
 // Holds the servers of one backend that lead to one port of the cluster's nodes.
 struct BackendMatch {
@@ -111,7 +119,7 @@ void AddBackend(const ClusterView& view, const BackendMatch& match, const std::s
     return one.resource() == resource && (one.host() == match.host || one.check_port() != 0);
   };
   const auto is_same = [&match](const v1::LoadBalancerDescription& one) {
-    return one.host() == match.host && one.backend() == match.backend->name();
+    return one.host() == match.host && WithoutDriver(one.backend()) == match.backend->name();
   };
   const auto& described = result->description.load_balancers();
   const int index = static_cast<int>(absl::c_find_if(described, is_same) - described.begin());
@@ -124,7 +132,9 @@ void AddBackend(const ClusterView& view, const BackendMatch& match, const std::s
         is_new ? description->add_load_balancers() : description->mutable_load_balancers(index);
     balancer->set_host(match.host);
     balancer->set_resource(resource);
-    balancer->set_backend(match.backend->name());
+    const std::string& driver = match.backend->driver();
+    balancer->set_driver(driver);
+    balancer->set_backend(driver.empty() ? match.backend->name() : DriverBackend(match.backend->name(), driver));
     for (const std::string& node : NodesOfResource(view, *description, resource)) {
       if (balancer->servers().contains(node)) continue;
       const auto server = match.servers_by_node.find(node);
@@ -136,6 +146,10 @@ void AddBackend(const ClusterView& view, const BackendMatch& match, const std::s
     }
   });
   const std::string where = absl::StrCat("backend ", match.backend->name(), " of ", match.host);
+  if (!match.backend->needed_change().empty()) {
+    result->remarks.push_back(absl::StrCat("before you apply this, prepare ", match.backend->driver(), "'s ", where,
+                                           ": ", match.backend->needed_change()));
+  }
   if (!missing.empty())
     result->remarks.push_back(absl::StrCat(where, " has no server for ", absl::StrJoin(missing, ", ")));
   if (problem.has_value())
@@ -152,18 +166,51 @@ std::string AddressNear(const std::vector<std::string>& addresses, const std::st
   return nearest == addresses.end() ? "" : *nearest;
 }
 
-// Returns "" unless clients reach the backend in plain HTTP. With TLS, only the site knows its certificate's name.
-std::string UrlOf(const BackendMatch& match, const InspectedBalancer& balancer, const v1::HealthDescription& health) {
-  if (health.port() != match.port || health.status() != 200) return "";
-  for (const v1::BackendFact::Listener& listener : match.backend->listeners()) {
-    std::string host = listener.address();
-    if (host.empty()) host = AddressNear(balancer.addresses, match.servers_by_node.begin()->second->address());
-    if (listener.tls() || !IsIpAddress(host) || absl::StartsWith(host, "127.") || host == "::1") continue;
-    if (absl::StrContains(host, ':')) host = absl::StrCat("[", host, "]");
-    return absl::StrCat("http://", host, listener.port() == 80 ? "" : absl::StrCat(":", listener.port()),
-                        health.path());
+// Returns "" if the listener does not lead to `path` on the nodes. With TLS, only the certificate's name will do.
+std::string UrlOf(const v1::BackendFact::Listener& listener, const BackendMatch& match,
+                  const InspectedBalancer& balancer, absl::string_view path) {
+  if (!absl::ConsumePrefix(&path, listener.backend_path())) return "";
+  std::string host = listener.address();
+  if (host.empty()) host = AddressNear(balancer.addresses, match.servers_by_node.begin()->second->address());
+  if (absl::StartsWith(host, "127.") || host == "::1") return "";
+  if (listener.name().empty() && (listener.tls() || !IsIpAddress(host))) return "";
+  if (!listener.name().empty()) host = listener.name();
+  if (absl::StrContains(host, ':')) host = absl::StrCat("[", host, "]");
+  const bool is_usual_port = listener.port() == (listener.tls() ? 443 : 80);
+  return absl::StrCat(listener.tls() ? "https://" : "http://", host,
+                      is_usual_port ? "" : absl::StrCat(":", listener.port()), listener.path(), path);
+}
+
+// Without a health check to go by, the front page is most likely the WAR's context, or where the load balancer leads.
+std::vector<std::string> PathsToTry(const BackendMatch& match, const v1::ResourceDescription& resource, bool is_guess) {
+  if (!is_guess) return {resource.health().path()};
+  std::vector<std::string> paths;
+  for (const std::string& archive : resource.identity().archives()) {
+    const std::string context = std::filesystem::path(archive).stem();
+    if (IsWarPath(archive) && !absl::EqualsIgnoreCase(context, "root"))
+      paths.push_back(absl::StrCat("/", context, "/"));
   }
-  return "";
+  for (const v1::BackendFact::Listener& listener : match.backend->listeners()) {
+    if (!listener.backend_path().empty()) paths.push_back(listener.backend_path());
+  }
+  paths.emplace_back("/");
+  return paths;
+}
+
+void AddUrlCandidates(const BackendMatch& match, const InspectedBalancer& balancer,
+                      const v1::ResourceDescription& resource, DescribeResult* result) {
+  if (resource.health().port() != match.port || resource.health().status() != 200) return;
+  std::vector<v1::BackendFact::Listener> listeners(match.backend->listeners().begin(),
+                                                   match.backend->listeners().end());
+  absl::c_stable_partition(listeners, [](const v1::BackendFact::Listener& listener) { return !listener.tls(); });
+  std::vector<DescribeResult::UrlCandidate>& candidates = result->url_candidates;
+  for (const std::string& path : PathsToTry(match, resource, result->guesses.contains(resource.name()))) {
+    for (const v1::BackendFact::Listener& listener : listeners) {
+      const std::string url = UrlOf(listener, match, balancer, path);
+      const bool is_known = absl::c_any_of(candidates, [&url](const auto& known) { return known.url == url; });
+      if (!url.empty() && !is_known && candidates.size() < kMaxUrlCandidates) candidates.push_back({url, path});
+    }
+  }
 }
 
 MaybeProblem SetTrafficUrl(const std::string& url, v1::ClusterDescription* description) {
@@ -179,10 +226,23 @@ MaybeProblem SetTrafficUrl(const std::string& url, v1::ClusterDescription* descr
   });
 }
 
+void ReplaceGuessedPath(const std::string& path, absl::string_view outcome, DescribeResult* result) {
+  const std::string name = result->description.resources(0).name();
+  const auto guess = result->guesses.find(name);
+  if (guess == result->guesses.end() || path.empty()) return;
+  const auto set_path = [&path](v1::ClusterDescription* changed) {
+    changed->mutable_resources(0)->mutable_health()->set_path(path);
+  };
+  if (ChangeIfValid(&result->description, set_path).has_value()) return;
+  absl::c_replace(result->remarks, guess->second.remark,
+                  absl::StrCat(name, ": health path ", path, " is a guess that ", outcome,
+                               "; prefer a page that clients do not use, because its requests are not compared"));
+}
+
 void RemarkOnWhatIsMissing(const std::map<std::string, InspectedBalancer>& balancers, DescribeResult* result) {
   const v1::ClusterDescription& description = result->description;
   std::string why = balancers.empty() ? "no load balancer has a connected agent"
-                                      : "no HAProxy backend leads to the addresses and ports of its nodes";
+                                      : "no backend leads to the addresses and ports of its nodes";
   constexpr int kMostErrorsNamed = 3;
   int errors = 0;
   for (const auto& [host, balancer] : balancers) {
@@ -200,8 +260,7 @@ void RemarkOnWhatIsMissing(const std::map<std::string, InspectedBalancer>& balan
                                            why));
   }
   if (has_traffic) return;
-  result->remarks.emplace_back(
-      "no traffic.url was found, so no test requests would be sent; give a URL that your clients use with --url");
+  result->remarks.emplace_back(kNoUrlRemark);
 }
 
 }  // namespace
@@ -211,6 +270,7 @@ absl::Status DescribeBalancers(const ClusterView& view, const std::map<std::stri
   v1::ClusterDescription& description = result->description;
   if (const MaybeProblem problem = url.empty() ? std::nullopt : SetTrafficUrl(url, &description))
     return absl::InvalidArgumentError(absl::StrCat("--url ", problem->what));
+  const bool had_traffic = description.has_traffic();
   const std::vector<BackendMatch> matches = MatchBackends(view, balancers);
   CorrectGuessedPort(matches, result);
   for (int index = 0; index < description.resources_size(); ++index) {
@@ -219,13 +279,20 @@ absl::Status DescribeBalancers(const ClusterView& view, const std::map<std::stri
       AdoptHealthCheck(match, index, result);
       const v1::ResourceDescription resource = description.resources(index);
       AddBackend(view, match, resource.name(), result);
-      // A guessed page may not exist, and a URL that fails would refuse every deployment.
-      if (description.has_traffic() || resource.has_traffic() || description.resources_size() > 1 ||
-          result->guesses.contains(resource.name())) {
+      result->backends[resource.name()].push_back(*match.backend);
+      if (!url.empty() && description.resources_size() == 1) {
+        result->url_candidates = {{url, PathsToTry(match, resource, /*is_guess=*/true).front()}};
+      }
+      if (had_traffic || resource.has_traffic() || description.resources_size() > 1) continue;
+      AddUrlCandidates(match, balancers.at(match.host), resource, result);
+      // HAProxy's own check shows that the page exists, even if the application is stopped now. Any other URL has to
+      // answer first, because one that fails would refuse every deployment.
+      if (description.has_traffic() || result->guesses.contains(resource.name()) || result->url_candidates.empty() ||
+          !match.backend->driver().empty()) {
         continue;
       }
-      const std::string derived = UrlOf(match, balancers.at(match.host), resource.health());
-      if (derived.empty() || SetTrafficUrl(derived, &description).has_value()) continue;
+      const std::string& derived = result->url_candidates.front().url;
+      if (!absl::StartsWith(derived, "http://") || SetTrafficUrl(derived, &description).has_value()) continue;
       result->remarks.push_back(absl::StrCat("traffic.url requests the health page through ", match.host,
                                              "; a page that your clients use tests a release better"));
     }
@@ -233,6 +300,22 @@ absl::Status DescribeBalancers(const ClusterView& view, const std::map<std::stri
   RemarkOnWhatIsMissing(balancers, result);
   for (std::string& remark : result->remarks) remark = OneLine(std::move(remark));
   return absl::OkStatus();
+}
+
+void AdoptAnsweringUrl(const std::vector<std::string>& failures, DescribeResult* result) {
+  if (failures.empty()) return;
+  if (failures.back().empty()) {
+    const DescribeResult::UrlCandidate& found = result->url_candidates.at(failures.size() - 1);
+    if (SetTrafficUrl(found.url, &result->description).has_value()) return;
+    std::erase(result->remarks, kNoUrlRemark);
+    return ReplaceGuessedPath(found.path, "answers", result);
+  }
+  const DescribeResult::UrlCandidate& first = result->url_candidates.front();
+  result->remarks.push_back(OneLine(absl::StrCat(
+      first.url, result->description.has_traffic() ? " does not work yet (" : " is not used as traffic.url (",
+      failures.front(), ")", absl::StartsWith(first.url, "https:") ? "; a private CA needs traffic.authorities" : "")));
+  // Jetty's own welcome page answers at "/" even if the application is down, so the context is the safer guess.
+  if (!absl::StrContains(failures.front(), " 404")) ReplaceGuessedPath(first.path, "could not be tried", result);
 }
 
 }  // namespace jettyfleet

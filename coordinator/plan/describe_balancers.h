@@ -25,6 +25,10 @@ struct InspectedBalancer {
 absl::Status DescribeBalancers(const ClusterView& view, const std::map<std::string, InspectedBalancer>& balancers,
                                const std::string& url, DescribeResult* result);
 
+// `failures` says what was wrong with each of `result->url_candidates`, up to the first that has answered, for which it
+// has an empty text. That URL becomes traffic.url, and its path replaces a guessed health path.
+void AdoptAnsweringUrl(const std::vector<std::string>& failures, DescribeResult* result);
+
 }  // namespace jettyfleet
 
 #endif  // JETTYFLEET_COORDINATOR_PLAN_DESCRIBE_BALANCERS_H_

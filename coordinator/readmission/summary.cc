@@ -1,7 +1,11 @@
 #include "coordinator/readmission/summary.h"
 
+#include <optional>
+#include <vector>
+
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
@@ -19,6 +23,21 @@ bool IsReportedOffline(const ClusterView& view, const std::string& node) {
   return member != nullptr && !member->online();
 }
 
+// Undoing a deployment that only repaired a node gives that node a release which the cluster does not want. No test
+// can cure it then, so this returns the command that deploys the cluster's release.
+std::optional<std::string> CommandToReplace(const v1::NodeHold& hold, const v1::ClusterHolds& record,
+                                            const ClusterView& view) {
+  const v1::Deployment* latest = nullptr;
+  for (const v1::Deployment& deployment : record.deployments()) {
+    if (deployment.resource() == hold.resource()) latest = &deployment;
+  }
+  if (latest == nullptr || !IsComplete(*latest) || latest == DeploymentOf(hold, record)) return std::nullopt;
+  std::vector<std::string> archives;
+  for (const v1::RolloutPart& part : latest->parts())
+    archives.push_back(absl::StrCat(part.name(), ":", part.version()));
+  return DeployCommand(view.cluster, archives);
+}
+
 std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
   const std::string node_back = absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
@@ -28,7 +47,9 @@ std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const
       return StepToEndDeployment(view, deployment, /*has_failed_node=*/true).command();
     }
   }
-  if (hold.is_earlier_release() && !hold.release().empty()) return hold.problem().empty() ? "" : node_back;
+  if (hold.is_earlier_release() && !hold.release().empty()) {
+    return hold.problem().empty() ? "" : CommandToReplace(hold, state.record, view).value_or(node_back);
+  }
   if (HasReleasePassedSince(hold, state.record)) return IsReportedOffline(view, hold.node()) ? "" : node_back;
   if (const v1::Deployment* const deployment = DeploymentOf(hold, state.record)) {
     // No further rollout could reach the node, and it catches up when it returns.
@@ -36,7 +57,7 @@ std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const
     return StepToEndDeployment(view, *deployment, /*has_failed_node=*/true).command();
   }
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) {
-    return absl::StrCat("jettyfleet rollout start ", view.cluster, " --archive NAME:VERSION");
+    return DeployCommand(view.cluster, {"FILE"});
   }
   return hold.problem().empty() ? "" : node_back;
 }

@@ -4,6 +4,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/hints.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/result_codes.h"
@@ -141,11 +142,24 @@ bool IsAnyInstanceStarting(const ClusterView& view, const std::string& name) {
 
 v1::NextStep StepToDeploy(const ClusterView& view, const v1::Deployment& deployment, bool needs_fix,
                           std::string effect) {
-  std::string command = absl::StrCat("jettyfleet rollout start ", view.cluster);
+  std::vector<std::string> archives;
   for (const v1::RolloutPart& part : deployment.parts()) {
-    absl::StrAppend(&command, " --archive ", part.name(), ":", needs_fix ? "VERSION" : part.version());
+    archives.push_back(absl::StrCat(part.name(), ":", needs_fix ? "VERSION" : part.version()));
   }
-  return MakeStep(std::move(command), needs_fix ? "deploys a corrected version" : std::move(effect));
+  if (needs_fix && archives.size() == 1) archives = {"FILE"};
+  return MakeStep(DeployCommand(view.cluster, archives), needs_fix ? "deploys a corrected version" : std::move(effect));
+}
+
+// Commands need the resource's name only if the cluster has several.
+std::string ResourceToName(const ClusterView& view, const v1::Deployment& deployment) {
+  return view.description.resources_size() > 1 ? deployment.resource() : "";
+}
+
+v1::NextStep StepToContinue(const ClusterView& view, const v1::Deployment& deployment) {
+  const std::string resource = ResourceToName(view, deployment);
+  return MakeStep(
+      absl::StrCat(ContinueDeploymentCommand(view.cluster), resource.empty() ? "" : " --resource ", resource),
+      "updates the remaining nodes");
 }
 
 bool DoesAnyNodeServe(const v1::Deployment& deployment, const ClusterView& view) {
@@ -170,7 +184,7 @@ std::optional<v1::NextStep> StepAfterFailedRollback(const ClusterView& view, con
                           "installs the release that the serving nodes have");
     }
     // A test alone would not help, because an application that has failed to start stays so.
-    return MakeStep(absl::StrCat("jettyfleet rollout start ", view.cluster, " --restart --node ", quarantine.node()),
+    return MakeStep(RestartCommand(view.cluster, ResourceToName(view, deployment), quarantine.node()),
                     "restarts and tests the node, which has the release of the serving nodes; repair it first");
   }
   return std::nullopt;
@@ -219,7 +233,7 @@ absl::Status CheckMayResume(const Operation& rollout, const std::vector<v1::Depl
     return absl::FailedPreconditionError(
         absl::StrCat("rollout ", rollout.id, " cannot be resumed, because ",
                      was_rolled_back ? deployment->rollback().id() : deployment->operation_id(),
-                     " has changed the nodes' release since; to deploy its release, use 'jettyfleet rollout start'"));
+                     " has changed the nodes' release since; to deploy its release, use 'jettyfleet deploy'"));
   }
   return absl::OkStatus();
 }
@@ -231,7 +245,7 @@ absl::Status CheckIsNotStillStarting(const Operation& rollout, const ClusterView
   return absl::FailedPreconditionError(absl::StrCat(
       node->node(),
       " is still starting, and resuming would restart it. Wait until 'jettyfleet status' shows it serving; ",
-      "if the start hangs for good, run 'jettyfleet rollout rollback ", rollout.id, "'"));
+      "if the start hangs for good, run '", RollbackByIdCommand(rollout.id), "'"));
 }
 
 absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::Deployment>& deployments) {
@@ -245,10 +259,10 @@ absl::Status CheckIsNotReplaced(const Operation& rollout, const std::vector<v1::
         !absl::c_all_of(PartsOf(rollout.spec.rollout()), has_same_target)) {
       continue;
     }
-    return absl::FailedPreconditionError(
-        absl::StrCat("rollout ", rollout.id, " did not pass, and ", later->operation_id(),
-                     " has replaced its release since; to undo that one, run 'jettyfleet rollout rollback ",
-                     later->operation_id(), "', or add --force to go back to the release before ", rollout.id));
+    return absl::FailedPreconditionError(absl::StrCat(
+        "rollout ", rollout.id, " did not pass, and ", later->operation_id(),
+        " has replaced its release since; to undo that one, run '", RollbackByIdCommand(later->operation_id()),
+        "', or add --force to go back to the release before ", rollout.id));
   }
   return absl::OkStatus();
 }
@@ -323,23 +337,33 @@ v1::NextStep MakeStep(std::string command, std::string effect) {
   return step;
 }
 
+std::string CommandToRollBack(const ClusterView& view, const v1::Deployment& deployment) {
+  std::string latest;
+  for (const v1::Deployment& other : view.deployments) {
+    if (other.resource() == deployment.resource()) latest = other.operation_id();
+  }
+  // In these two cases a plain `rollback` is refused, because it is more likely a repeated command.
+  const bool looks_repeated = deployment.goes_back() || !HistoryOf(view, deployment.resource()).aborted_id().empty();
+  if (latest != deployment.operation_id() || looks_repeated) return RollbackByIdCommand(deployment.operation_id());
+  return RollbackCommand(view.cluster, ResourceToName(view, deployment));
+}
+
 v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& deployment, bool has_failed_node) {
   if (IsUnderWay(deployment.state()) || IsUnderWay(deployment.rollback().state())) return {};
   if (std::optional<v1::NextStep> step = StepAfterFailedRollback(view, deployment)) return *std::move(step);
-  const std::string& id = deployment.operation_id();
   const bool is_inconclusive =
       deployment.state() == v1::OPERATION_STATE_FAILED && !deployment.has_failed() && !deployment.has_rollback();
   if (is_inconclusive && deployment.can_resume() && !deployment.had_unexplained_errors()) {
     // A node that is still starting returns by itself, and both commands would stop it.
     if (has_failed_node && IsAnyInstanceStarting(view, deployment.resource())) return {};
-    return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
+    return StepToContinue(view, deployment);
   }
   if (!IsRolledBack(deployment) && (deployment.can_roll_back() || deployment.has_rollback())) {
-    return MakeStep(absl::StrCat("jettyfleet rollout rollback ", id, deployment.can_roll_back() ? "" : " --force"),
+    return MakeStep(CommandToRollBack(view, deployment) + (deployment.can_roll_back() ? "" : " --force"),
                     "rolls back to the previous release");
   }
   if (deployment.can_resume() && !has_failed_node) {
-    return MakeStep(absl::StrCat("jettyfleet rollout resume ", id), "updates the remaining nodes");
+    return StepToContinue(view, deployment);
   }
   return StepToDeploy(view, deployment, has_failed_node || deployment.has_failed(), "updates the remaining nodes");
 }

@@ -49,6 +49,9 @@ bool IsComplete(const v1::Deployment& deployment);
 
 v1::NextStep MakeStep(std::string command, std::string effect);
 
+// Returns the shortest command that undoes the deployment if it is run now.
+std::string CommandToRollBack(const ClusterView& view, const v1::Deployment& deployment);
+
 // Returns the command that leaves the cluster with one good release after the deployment has stopped. It is empty while
 // the deployment or its rollback runs. `has_failed_node` says that its release keeps a node in quarantine.
 v1::NextStep StepToEndDeployment(const ClusterView& view, const v1::Deployment& deployment, bool has_failed_node);

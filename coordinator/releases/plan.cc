@@ -134,7 +134,7 @@ absl::StatusOr<ReleasePlan> Plan(const v1::ResumeOperationRequest& request, cons
   absl::StatusOr<v1::DrillSpec> spec = ContinuationOf(*rollout);
   if (!spec.ok()) return spec.status();
   for (const absl::Status& check :
-       {CheckIsLatestPart(*rollout, "resume", facts), CheckMayResume(*rollout, facts.view.deployments),
+       {CheckIsLatestPart(*rollout, PartCommand::kContinue, facts), CheckMayResume(*rollout, facts.view.deployments),
         CheckIsNotStillStarting(*rollout, facts.view), CheckTaskCanGoOn(*rollout, facts.view)}) {
     if (!check.ok()) return check;
   }

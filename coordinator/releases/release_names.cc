@@ -9,6 +9,7 @@
 #include "common/archive/release_version.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/releases/history.h"
+#include "coordinator/releases/release_events.h"
 #include "coordinator/releases/release_status.h"
 #include "coordinator/rolling/model/archive_place.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -142,6 +143,17 @@ void ReleaseNames::FillReleases(const ClusterView& view, v1::ClusterStatus* stat
   }
   if (v1::NextStep next = ChooseNextStep(view, *status); !next.command().empty())
     *status->mutable_next() = std::move(next);
+}
+
+void ReleaseNames::FillHistories(const ClusterView& view, v1::ClusterStatus* status) const {
+  for (v1::ReleaseStatus& release : *status->mutable_releases()) {
+    const auto name = [&](const std::string& sha256) {
+      return NameOf(view, release.resource(), sha256, /*version=*/"");
+    };
+    for (v1::ReleaseEvent& event : ListReleaseEvents(view, release.resource(), name)) {
+      *release.add_history() = std::move(event);
+    }
+  }
 }
 
 void ReleaseNames::DescribeRollback(const ClusterView& view, const v1::DrillSpec& rollback,

@@ -30,6 +30,8 @@ class ReleaseNames {
   void FillDeployedVersions(const ClusterView& view, v1::ClusterStatus* status) const;
   // Fills in the releases and the next step. `status` has its running operation already.
   void FillReleases(const ClusterView& view, v1::ClusterStatus* status) const;
+  // Adds its history to each of the releases in `status`.
+  void FillHistories(const ClusterView& view, v1::ClusterStatus* status) const;
 
   // Says what each node of the rollback has, and what it gets.
   void DescribeRollback(const ClusterView& view, const v1::DrillSpec& rollback,

@@ -141,10 +141,6 @@ std::vector<v1::ReleaseStatus> ReleaseStatusesOf(const ClusterView& view, bool i
 }
 
 v1::NextStep ChooseNextStep(const ClusterView& view, const v1::ClusterStatus& status) {
-  if (status.operation_paused()) {
-    return MakeStep(absl::StrCat("jettyfleet rollout resume ", status.running_operation()),
-                    "continues with the next node");
-  }
   if (!status.running_operation().empty()) return {};
   for (const v1::ReleaseStatus& release : status.releases()) {
     if (release.state() != v1::ReleaseStatus::STATE_PAUSED && release.state() != v1::ReleaseStatus::STATE_UNFINISHED)

@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/time/time.h"
 #include "common/archive/release_kind.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "common/result_codes.h"
 #include "coordinator/fleet/facts.h"
@@ -22,6 +23,8 @@
 #include "coordinator/releases/rollback_targets.h"
 #include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
+#include "coordinator/rolling/model/scenario.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/smoke/smoke_progress.h"
@@ -35,6 +38,8 @@ using Entry = v1::ReleaseHistory::Entry;
 constexpr absl::Duration kLongestBakeBack = absl::Seconds(10);
 // Clients get the faulty release for each second before the first node leaves.
 constexpr absl::Duration kLongestBaselineBack = absl::Seconds(1);
+// Open requests get twice the drain's deadline.
+constexpr absl::Duration kShortestDrainDeadlineBack = absl::Seconds(4);
 
 absl::Status NothingToRollBack(absl::string_view why) {
   return RefusalError(v1::RESULT_CODE_NOTHING_TO_ROLL_BACK, std::string(why));
@@ -93,7 +98,7 @@ absl::Status CheckIsDeployment(const Operation& rollout) {
   if (rollout.policy.release == Policy::Release::kPrevious) {
     return NothingToRollBack(
         absl::StrCat(rollout.id, " is itself the rollback of ", rollout.spec.rollout().rolls_back(),
-                     ", and a rollback is never undone; to deploy that release again, use 'jettyfleet rollout start'"));
+                     ", and a rollback is never undone; to deploy that release again, use 'jettyfleet deploy'"));
   }
   return absl::OkStatus();
 }
@@ -110,6 +115,17 @@ absl::StatusOr<DeploymentParts> ReadDeployment(const std::string& id, const Rele
     part = facts.read_operation(parts.back().spec.rollout().continues().id());
   }
   return parts;
+}
+
+// The deployment's own drains have shown how long requests take with the previous release. Those that take much longer
+// now hang on the release that is being removed, and each second of waiting for them keeps it on the other nodes.
+void ShortenDrainOfRollback(const DeploymentParts& parts, v1::DrillSpec* rollback) {
+  if (HasDrainTimes(*rollback) || FromProto(rollback->drain_deadline()) > kDefaultDrainDeadline) return;
+  absl::Duration longest = kShortestDrainDeadlineBack;
+  for (const Operation& part : parts) {
+    for (const NodeRun& run : part.visits) longest = std::max(longest, FromProto(run.report.drain()));
+  }
+  *rollback->mutable_drain_deadline() = ToProto(std::min(FromProto(rollback->drain_deadline()), longest));
 }
 
 // Returns a rollback with the options of the deployment, and without nodes.
@@ -136,6 +152,7 @@ v1::DrillSpec OptionsOfRollback(const DeploymentParts& parts) {
   SetParts(release, back);
   *back->mutable_bake() = ToProto(std::min(FromProto(back->bake()), kLongestBakeBack));
   *spec.mutable_baseline() = ToProto(std::min(FromProto(spec.baseline()), kLongestBaselineBack));
+  ShortenDrainOfRollback(parts, &spec);
   spec.clear_nodes();
   // The test says nothing about a node if the release that it gets is not known to pass it.
   back->set_smoke_test(DidPreviousReleasePassSmokeTest(parts.back()) ? v1::SMOKE_TEST_MODE_NO_TRIAL
@@ -179,10 +196,9 @@ absl::StatusOr<ReleasePlan> PlanUndo(const std::string& id, const v1::RollbackRo
   const bool may_stop_it = !request.resource().empty();
   if (!rollout.end.has_value() && !may_stop_it) {
     return absl::FailedPreconditionError(absl::StrCat(
-        "rollout ", id, " has not ended; wait for it to finish, or abort it first (jettyfleet rollout abort ", id,
-        " --why REASON)"));
+        "rollout ", id, " has not ended; to stop it and roll it back, run '", RollbackByIdCommand(id), "'"));
   }
-  if (absl::Status latest = CheckIsLatestPart(rollout, "rollback", facts); !latest.ok()) return latest;
+  if (absl::Status latest = CheckIsLatestPart(rollout, PartCommand::kRollback, facts); !latest.ok()) return latest;
   const v1::Deployment* const summary = FindBy(facts.view.deployments, &v1::Deployment::operation_id, id);
   if (summary != nullptr && IsRolledBack(*summary)) {
     return NothingToRollBack(absl::StrCat("there is nothing to roll back to: ", id, " has already been rolled back by ",
@@ -332,8 +348,8 @@ absl::StatusOr<ReleasePlan> PlanRollbackOfResource(const v1::RollbackRolloutRequ
   if (request.to().empty() && WasLaterOneRolledBackOnRequest(*current, facts.view)) {
     return NothingToRollBack(
         absl::StrCat("the latest deployment has already been rolled back; to undo the unfinished "
-                     "one before it, run 'jettyfleet rollout rollback ",
-                     current->operation_id(), "'"));
+                     "one before it, run '",
+                     RollbackByIdCommand(current->operation_id()), "'"));
   }
   const std::string& aborted = HistoryOf(facts.view, request.resource()).aborted_id();
   if (request.to().empty() && !aborted.empty() && current->state() == v1::OPERATION_STATE_PASSED) {
@@ -381,11 +397,13 @@ absl::StatusOr<ReleasePlan> PlanAutomaticRollback(const std::string& operation_i
   return ReleasePlan{.spec = *std::move(spec), .operation_id = FollowingRollbackId(rollout.id)};
 }
 
-absl::Status CheckIsLatestPart(const Operation& rollout, const char* command, const ReleaseFacts& facts) {
+absl::Status CheckIsLatestPart(const Operation& rollout, PartCommand command, const ReleaseFacts& facts) {
   const std::string next = NextPartId(rollout.id, rollout.spec);
   if (!facts.read_operation(next).ok()) return absl::OkStatus();
-  return absl::FailedPreconditionError(absl::StrCat("rollout ", rollout.id, " continued as ", next,
-                                                    "; use 'jettyfleet rollout ", command, " ", next, "'"));
+  const std::string hint = command == PartCommand::kRollback ? RollbackByIdCommand(next)
+                                                             : ContinueCommand(rollout.spec, next, HintUse::kNow);
+  return absl::FailedPreconditionError(
+      absl::StrCat("rollout ", rollout.id, " continued as ", next, "; use '", hint, "'"));
 }
 
 void LowerUnreachableMinServing(const ClusterView& view, v1::DrillSpec* back) {

@@ -18,8 +18,9 @@ absl::StatusOr<ReleasePlan> PlanAutomaticRollback(const std::string& operation_i
 // The refusal to roll back `release`, such as "shop 1.4", which is marked with --cannot-go-back.
 absl::Status CannotGoBackError(const std::string& release);
 
-// Refuses a rollout that another one has continued. The message names that one with `command`.
-absl::Status CheckIsLatestPart(const Operation& rollout, const char* command, const ReleaseFacts& facts);
+// Refuses a rollout that another one has continued. The message says how to give that one the same command.
+enum class PartCommand { kContinue, kRollback };
+absl::Status CheckIsLatestPart(const Operation& rollout, PartCommand command, const ReleaseFacts& facts);
 
 // A rollback inherits the `min_serving` of its deployment. If too few nodes are left for that, this lowers it as far as
 // necessary, but not below the value in the current description.

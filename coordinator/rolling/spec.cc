@@ -32,7 +32,6 @@ constexpr absl::Duration kDefaultLease = absl::Minutes(2);
 constexpr absl::Duration kLongestLease = absl::Hours(1);
 // While a task runs, the leases at load balancers are renewed at half of it.
 constexpr absl::Duration kTaskLease = absl::Minutes(30);
-constexpr absl::Duration kDefaultDrain = absl::Seconds(20);
 // Pacemaker may stop and start a node's applications one after the other, on a busy node in 3 to 5 s each (measured).
 constexpr absl::Duration kStepForEachOther = absl::Seconds(10);
 // A node that is fenced has to boot, which takes a real one minutes.
@@ -46,7 +45,7 @@ constexpr absl::Duration kDefaultBaseline = absl::Seconds(5);
 // Long enough for what is asked for; those who come and go have twice the idle time to stop doing so.
 absl::Duration DefaultDrain(const v1::DrillSpec& spec) {
   const absl::Duration wanted = std::max(FromProto(spec.drain_min()), 2 * FromProto(spec.drain_idle()));
-  return std::clamp(wanted, kDefaultDrain, kLongestLease / 2);
+  return std::clamp(wanted, kDefaultDrainDeadline, kLongestLease / 2);
 }
 
 // `most_is` says where the most comes from.

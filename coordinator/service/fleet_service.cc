@@ -9,11 +9,9 @@
 namespace jettyfleet {
 namespace {
 
-// `command` is what to use instead.
-absl::Status CheckIsDrill(const v1::DrillSpec& spec, const char* command) {
+absl::Status CheckIsDrill(const v1::DrillSpec& spec) {
   if (!spec.has_rollout() && spec.scenario() != v1::SCENARIO_ROLLOUT) return absl::OkStatus();
-  return absl::InvalidArgumentError(
-      absl::StrCat("a drill does not deploy releases; use 'jettyfleet rollout ", command, "'"));
+  return absl::InvalidArgumentError("a drill does not deploy releases; use 'jettyfleet deploy'");
 }
 
 class FleetService final : public DeskService<v1::FleetService> {
@@ -147,7 +145,7 @@ class FleetService final : public DeskService<v1::FleetService> {
     return Unary(context, "StartDrill", request, response, [=, this](const Call& call) {
       v1::DrillSpec spec = request->spec();
       const absl::Status checked =
-          FirstError({CheckTexts({&request->request_id()}, {&spec.why()}), CheckIsDrill(spec, "start")});
+          FirstError({CheckTexts({&request->request_id()}, {&spec.why()}), CheckIsDrill(spec)});
       Once(call, checked, request->request_id(), response, [&](const Done& done) {
         if (const absl::Status named = Complete(call.who, &spec); !named.ok()) return done(named);
         // What schedules begin they begin themselves.
@@ -162,7 +160,7 @@ class FleetService final : public DeskService<v1::FleetService> {
     return Unary(context, "DryRunDrill", request, response, [=, this](const Call& call) {
       v1::DrillSpec spec = request->spec();
       if (const absl::Status named = Complete(call.who, &spec); !named.ok()) return call.finish(named);
-      if (const absl::Status drill = CheckIsDrill(spec, "plan"); !drill.ok()) return call.finish(drill);
+      if (const absl::Status drill = CheckIsDrill(spec); !drill.ok()) return call.finish(drill);
       desks_.dry_runs.DryRun(std::move(spec), response, [=, this](const absl::Status& status) {
         if (!status.ok()) return call.finish(status);
         *response->mutable_estimate() = desks_.operations.Estimate(response->spec(), response->visits());

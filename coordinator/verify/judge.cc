@@ -44,15 +44,14 @@ std::string LatelyRolledOut(const ClusterView& view, const std::string& resource
   if (latest == nullptr || dc == nullptr || !(latest->can_roll_back() || latest->cannot_go_back())) return "";
   if (IsUnderWay(latest->state()) || IsUnderWay(latest->rollback().state()) || IsRolledBack(*latest)) return "";
   if (FromProto(dc->report.cluster().observed_at()) > FromProto(latest->ended_at()) + kNewFor) return "";
-  const std::string& rollout = latest->operation_id();
   return absl::StrCat(
       absl::StrJoin(latest->parts(), " and ",
                     [](std::string* out, const v1::RolloutPart& part) {
                       absl::StrAppend(out, part.name(), " ", part.version());
                     }),
       " was deployed recently; first run 'jettyfleet check'. If the archive has been replaced, the check shows how "
-      "to restore it. Otherwise, roll back to the previous release: jettyfleet rollout rollback ",
-      rollout);
+      "to restore it. Otherwise, roll back to the previous release: ",
+      CommandToRollBack(view, *latest));
 }
 
 // The same of a failed action; where there is nothing to blame, how its trace is removed.

@@ -11,6 +11,7 @@
 #include "absl/strings/string_view.h"
 #include "absl/strings/strip.h"
 #include "common/description/label.h"
+#include "common/hints.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
 
@@ -189,8 +190,8 @@ std::vector<v1::FleetPart> FleetRun::Step(const Look& look, const NewId& new_id,
       Pause(absl::StrCat("jettyfleet: the rollout was refused or aborted on ", Named(WasStopped),
                          "; the archive was not the cause, so nothing is rolled back"));
       calls_people_ = true;
-      news_.push_back(absl::StrCat(operation_.id(), " is paused by ", operation_.paused_by(),
-                                   "; 'jettyfleet rollout resume ", operation_.id(),
+      news_.push_back(absl::StrCat(operation_.id(), " is paused by ", operation_.paused_by(), "; '",
+                                   ResumeByIdCommand(operation_.id()),
                                    "' retries the clusters on which the rollout was refused"));
       return {};
     }

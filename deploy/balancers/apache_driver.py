@@ -17,17 +17,22 @@ from driver_sockets import Sockets, ip_address
 
 SETTINGS = "/etc/jettyfleet/apache.conf"
 SERVER_ROOTS = ["/etc/apache2", "/etc/httpd", "/usr/local/apache2"]
+PROGRAMS = ("apache2", "httpd", "/usr/sbin/apach", "/usr/sbin/httpd")
 LOCK_SECONDS = 8
 
 
+def server_roots() -> list[str]:
+    if not os.path.exists(SETTINGS):
+        return SERVER_ROOTS
+    setting = re.fullmatch(r"server-root\s*=\s*(/[^\0\n]*)",
+                           re.sub(r"(?m)^\s*#.*", "", driver_files.read_protected(SETTINGS)).strip())
+    if not setting:
+        raise DriverError(f"{SETTINGS}: the only setting allowed is 'server-root = /PATH'")
+    return [setting[1]]
+
+
 def _members_file(backend: str) -> str:
-    roots = SERVER_ROOTS
-    if os.path.exists(SETTINGS):
-        setting = re.fullmatch(r"server-root\s*=\s*(/[^\0\n]*)",
-                               re.sub(r"(?m)^\s*#.*", "", driver_files.read_protected(SETTINGS)).strip())
-        if not setting:
-            raise DriverError(f"{SETTINGS}: the only setting allowed is 'server-root = /PATH'")
-        roots = [setting[1]]
+    roots = server_roots()
     for root in roots:
         if os.path.exists(path := f"{root}/jettyfleet/{backend}.members"):
             return path
@@ -39,7 +44,7 @@ def status(backend: str) -> list[str]:
     path = _members_file(backend)
     names = {at: name for name, at in apache_members.endpoints(driver_files.read_protected(path), path).items()}
     members = Manager(os.path.dirname(path)).read(backend).members
-    processes = driver_processes.named("apache2", "httpd", "/usr/sbin/apach", "/usr/sbin/httpd")
+    processes = driver_processes.named(*PROGRAMS)
     sockets = Sockets([host for host, _ in members], {process.uid for process in processes})
     # A reload resets "Busy", although the old processes, which no longer listen, still finish their requests.
     old = {inode for process in processes for inode in process.sockets_unless_listening(sockets.listeners)}

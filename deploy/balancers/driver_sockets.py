@@ -30,7 +30,7 @@ def ip_address(host: str) -> str | None:
     return host if _packed(host) else None
 
 
-def _resolve(hosts: list[str]) -> dict[str, set[str]]:
+def resolve(hosts: list[str]) -> dict[str, set[str]]:
     """Leaves out the names that cannot be resolved in time."""
     found = {host: {host} for host in hosts if _packed(host)}
     names = set(hosts) - set(found)
@@ -57,7 +57,7 @@ class Sockets:
     """Holds the inodes of all listening sockets, and of the connections that the given users have opened."""
 
     def __init__(self, hosts: list[str], uids: set[int]) -> None:
-        self._addresses = _resolve(hosts)
+        self._addresses = resolve(hosts)
         self._by_peer: dict[str, set[str]] = {}
         self.listeners: set[str] = set()
         for table in filter(os.path.exists, TABLES):

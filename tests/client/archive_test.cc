@@ -186,7 +186,7 @@ TEST_F(ArchiveTest, TheCoordinatorsRefusals) {
 
 TEST_F(ArchiveTest, ListsAndRemoves) {
   EXPECT_EQ(Run({"list"}), 0);
-  EXPECT_EQ(out_.str(), "no archives; upload one with: jettyfleet archive push\n");
+  EXPECT_EQ(out_.str(), "no archives; 'jettyfleet deploy FILE' stores what it deploys\n");
   v1::ArchiveEntry& entry = *service_.archives.add_entries();
   entry.set_name("app");
   entry.set_version("1.4.2");

@@ -182,9 +182,10 @@ TEST_F(CliTest, JunitIsForWhatHasAResult) {
     const Outcome outcome = Ask(all);
     EXPECT_EQ(outcome.code, 2);
     EXPECT_EQ(outcome.out, "");
-    EXPECT_EQ(outcome.err,
-              "jettyfleet: -o junit is supported only by check, drill show and rollout show; deploy and rollback have "
-              "--junit FILE\n");
+    EXPECT_EQ(
+        outcome.err,
+        "jettyfleet: -o junit is supported only by check, drill show and rollout show; the everyday commands have "
+        "--junit FILE\n");
   }
 }
 
@@ -525,9 +526,12 @@ TEST_F(CliTest, AWatchSurvivesACoordinatorThatComesBack) {
 
 TEST_F(CliTest, OnATerminalThePictureIsDrawnAnew) {
   service().watches = {{Report(v1::OPERATION_STATE_RUNNING), Report(v1::OPERATION_STATE_PASSED)}};
+  for (v1::OperationReport& report : service().watches[0]) {
+    for (const char* const node : {"node-01", "node-02"}) report.add_nodes()->set_node(node);
+  }
   const std::string terminal = Ask({"drill", "watch"}, /*terminal=*/true).out;
-  EXPECT_THAT(terminal, HasSubstr("\x1b[5A\r\x1b[J"));
-  EXPECT_THAT(terminal, HasSubstr("Ctrl-C detaches"));
+  EXPECT_THAT(terminal, HasSubstr("\x1b[2A\r\x1b[J")) << "one line for each node";
+  EXPECT_THAT(terminal, HasSubstr("details: jettyfleet report d-1"));
   service().watched.clear();
   const std::string plain = Ask({"drill", "watch"}).out;
   EXPECT_THAT(plain, Not(HasSubstr("\x1b")));
@@ -545,8 +549,8 @@ TEST_F(CliTest, CtrlCLeavesTheDrillRunning) {
   operator_hand.join();
   EXPECT_EQ(outcome.code, 1);
   ExpectOneLine(outcome.err);
-  EXPECT_THAT(outcome.err, AllOf(HasSubstr("the drill continues"), HasSubstr("jettyfleet drill watch d-1"),
-                                 HasSubstr("jettyfleet drill abort d-1 --why")));
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("the drill continues"), HasSubstr("jettyfleet watch d-1"),
+                                 HasSubstr("jettyfleet abort d-1 --why")));
   EXPECT_EQ(service().aborted.operation_id(), "");
 }
 
@@ -562,14 +566,14 @@ TEST_F(CliTest, CtrlCNamesARolloutAsWhatItIs) {
   });
   const Outcome outcome = Ask({"rollout", "watch", "ro-1"});
   operator_hand.join();
-  EXPECT_THAT(outcome.err, AllOf(HasSubstr("the rollout continues"), HasSubstr("jettyfleet rollout watch ro-1"),
-                                 HasSubstr("jettyfleet rollout abort ro-1 --why"), Not(HasSubstr("drill"))));
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("the patch night continues"), HasSubstr("jettyfleet watch ro-1"),
+                                 HasSubstr("jettyfleet abort ro-1 --why"), Not(HasSubstr("drill"))));
 }
 
 TEST_F(CliTest, DetachReturnsAtOnce) {
   const Outcome outcome = Ask({"drill", "start", "--scenario", "evict", "--detach"});
   EXPECT_EQ(outcome.code, 0);
-  EXPECT_THAT(outcome.out, AllOf(HasSubstr("drill watch d-1"), HasSubstr("drill abort d-1")));
+  EXPECT_THAT(outcome.out, AllOf(HasSubstr("jettyfleet watch d-1"), HasSubstr("jettyfleet abort d-1")));
   EXPECT_TRUE(service().watched.empty());
 }
 
@@ -588,7 +592,8 @@ TEST_F(CliTest, AbortIsForEveryKindOfOperation) {
   EXPECT_EQ(outcome.code, 0);
   EXPECT_EQ(service().aborted.operation_id(), "a-1");
   EXPECT_EQ(service().aborted.why(), "enough");
-  EXPECT_EQ(Ask({"abort", "--why", "enough"}).code, 2) << "which one has to be said";
+  EXPECT_EQ(Ask({"abort", "--why", "enough"}).code, 0);
+  EXPECT_EQ(service().aborted.operation_id(), "") << "the coordinator knows which one runs";
   EXPECT_EQ(Ask({"abort", "a-1"}).code, 2);
 }
 

@@ -30,6 +30,10 @@ class RolloutTest : public testing::Test {
  protected:
   Outcome Ask(std::vector<std::string> arguments) {
     arguments.insert(arguments.begin(), "rollout");
+    return Type(std::move(arguments));
+  }
+
+  Outcome Type(std::vector<std::string> arguments) {
     arguments.push_back("--insecure");
     std::ostringstream out;
     std::ostringstream err;
@@ -76,6 +80,53 @@ class RolloutTest : public testing::Test {
   FakeCoordinator coordinator_;
 };
 
+TEST_F(RolloutTest, PatchAndRestartStartTheirKindOfRollout) {
+  service().cluster_status.add_clusters()->set_cluster("blue");
+  service().cluster_status.mutable_clusters(0)->mutable_description()->add_resources()->set_name("jetty");
+  v1::OperationReport passed;
+  passed.set_id("ro-1");
+  passed.set_state(v1::OPERATION_STATE_PASSED);
+  const auto started_by = [&](const std::vector<std::string>& command) {
+    service().watched.clear();
+    service().watches = {{passed}};
+    const Outcome outcome = Type(command);
+    EXPECT_EQ(outcome.code, 0) << outcome.err;
+    return service().started_rollout;
+  };
+  const v1::StartRolloutRequest patch = started_by({"patch", "blue", "--node", "node-02"});
+  EXPECT_EQ(patch.spec().rollout().task().name(), "os-update");
+  EXPECT_THAT(patch.spec().nodes(), testing::ElementsAre("node-02"));
+  EXPECT_TRUE(patch.respects_blackout());
+  EXPECT_EQ(started_by({"patch", "blue", "--only-reboot"}).spec().rollout().task().name(), "reboot");
+  const v1::StartRolloutRequest restart = started_by({"restart", "blue"});
+  EXPECT_TRUE(restart.spec().rollout().restart_only());
+  EXPECT_FALSE(restart.respects_blackout());
+}
+
+TEST_F(RolloutTest, ADryRunOfAPatchNightStartsNothing) {
+  service().cluster_status.add_clusters()->set_cluster("blue");
+  service().cluster_status.mutable_clusters(0)->mutable_description()->add_resources()->set_name("jetty");
+  EXPECT_EQ(Type({"patch", "blue", "--dry-run"}).code, 0);
+  EXPECT_EQ(service().planned_rollout.spec().rollout().task().name(), "os-update");
+  EXPECT_THAT(service().rollouts_started_on, testing::IsEmpty());
+}
+
+TEST_F(RolloutTest, TheHistoryGivesCompletionItsVersions) {
+  v1::ClusterStatus* const cluster = service().cluster_status.add_clusters();
+  cluster->set_cluster("blue");
+  cluster->mutable_description()->add_resources()->set_name("jetty");
+  v1::ReleaseStatus* const release = cluster->add_releases();
+  release->set_resource("jetty");
+  release->add_history()->set_release("shop 1.3");
+  release->mutable_history(0)->set_kind(v1::ReleaseEvent::KIND_FAILED);
+  release->add_history()->set_rollback_name("1.2");
+  EXPECT_THAT(Type({"releases", "--history"}).out, testing::ContainsRegex("shop 1.3 .*FAILED"));
+  std::ostringstream out;
+  RunClient({"--insecure", "complete", "--", "rollback", "--to", ""},
+            {testing::TempDir() + "/rollout_test", coordinator_.address()}, Console{out, out});
+  EXPECT_EQ(out.str(), "1.2\n");
+}
+
 TEST_F(RolloutTest, WhatIsAskedFor) {
   const Outcome outcome =
       Ask({"start",           "blue",   "--archive", "app:1.4.2",    "--target", "/srv/app.war", "--canary",
@@ -83,8 +134,8 @@ TEST_F(RolloutTest, WhatIsAskedFor) {
            "--budget-slower", "80",     "--lease",   "3m",           "--why",    "ticket 7",     "--detach"});
   EXPECT_EQ(outcome.code, 0) << outcome.err;
   EXPECT_EQ(outcome.out,
-            "rollout ro-1 has begun\n  follow it: jettyfleet rollout watch ro-1\n"
-            "  stop it:   jettyfleet rollout abort ro-1 --why REASON\n");
+            "rollout ro-1 has begun\n  follow it: jettyfleet watch ro-1\n"
+            "  stop it:   jettyfleet rollback --id ro-1\n");
   const v1::DrillSpec& spec = service().started_rollout.spec();
   EXPECT_NE(service().started_rollout.request_id(), "");
   EXPECT_EQ(spec.cluster(), "blue");

@@ -68,7 +68,9 @@ v1::DrillSpec Filled(bool rollout) {
 
 std::map<std::string, std::string> FilledIn() {
   std::map<std::string, std::string> defaults = {{"check --interval", absl::FormatDuration(CheckArguments().interval)}};
-  defaults["deploy --wait"] = absl::FormatDuration(DeployArguments().wait);
+  for (const char* const option : {"deploy --wait", "patch --wait", "restart --wait"}) {
+    defaults[option] = absl::FormatDuration(DeployArguments().wait);
+  }
   defaults["deploy --bake"] = Text(Filled(/*rollout=*/true).rollout().bake());
   const v1::FleetOperation fleet = NewFleetOperation("fr-1", {}, {{"blue"}}, absl::UnixEpoch());
   for (const bool rollout : {false, true}) {

@@ -92,7 +92,7 @@ class AftermathRun {
     const std::string node = AnyHeldNode();
     const std::string commands[] = {
         "abort", "abort", "restore", "drill " + node, "node out " + node, "node back " + node, "node back " + node,
-        "route drain " + AnyNode(), "route restore " + node, "route apply", "rollout restart", "rollout task " + node,
+        "route drain " + AnyNode(), "route restore " + node, "route apply", "restart", "patch --node " + node,
         "rollout rollback",
         // The first rollout's report has printed these two, however long ago.
         "rollout rollback ro-1", "rollout resume ro-1", "rollout start sim --archive app:2"};

@@ -21,7 +21,7 @@ using testing::IsEmpty;
 using testing::SizeIs;
 using testing::StartsWith;
 
-constexpr char kDeploy[] = "rollout start sim --archive app:2";
+constexpr char kDeploy[] = "deploy app:2 sim";
 constexpr absl::Duration kLongEnough = absl::Minutes(8);
 
 // A site with real clients, a smoke test, an operator and the owner of held nodes.
@@ -103,8 +103,8 @@ OperationRunner::Decider WithWrongConsequence(std::function<void(v1::Consequence
 }
 
 TEST(Consequence, ANodeThatIsWorseAfterAnyChangeIsHeldUntilAPersonReturnsIt) {
-  for (const auto& [kind, command] : {std::pair(SimSetup::Rollout::kTask, "rollout task node-01"),
-                                      std::pair(SimSetup::Rollout::kRestart, "rollout restart")}) {
+  for (const auto& [kind, command] : {std::pair(SimSetup::Rollout::kTask, "patch --node node-01"),
+                                      std::pair(SimSetup::Rollout::kRestart, "restart")}) {
     SCOPED_TRACE(command);
     OperatedSite site({.rollout = kind, .change_harm = SimSetup::Harm::kFailsOrders});
     site.Type(command);
@@ -114,7 +114,7 @@ TEST(Consequence, ANodeThatIsWorseAfterAnyChangeIsHeldUntilAPersonReturnsIt) {
     EXPECT_FALSE(site.HasClients("node-01"));
     EXPECT_EQ(site.NextCommand(), "jettyfleet node back node-01 --cluster sim");
 
-    site.Type("rollout task node-03");
+    site.Type("patch --node node-03");
     site.Wait(4 * kLongEnough);
     EXPECT_EQ(site.Ends().back().code(), v1::RESULT_CODE_NODE_IN_QUARANTINE) << site.Log();
 
@@ -130,7 +130,7 @@ TEST(Consequence, TheInvariantFindsAWorseNodeThatKeepsItsClients) {
   OperatedSite site({.rollout = SimSetup::Rollout::kTask,
                      .decide = WithWrongConsequence([](v1::Consequence* consequence) { consequence->clear_held(); }),
                      .change_harm = SimSetup::Harm::kFailsOrders});
-  site.Type("rollout task node-01");
+  site.Type("patch --node node-01");
   site.Wait(kLongEnough);
   EXPECT_THAT(site.Violations(), Contains(StartsWith("worse:")));
 }
@@ -209,8 +209,8 @@ TEST(Consequence, LastingTroubleElsewherePausesADeploymentThatCanBeResumed) {
   DeployWhileAnotherNodeGoesOff(&site);
   ASSERT_THAT(site.Ends(), SizeIs(1));
   EXPECT_TRUE(site.HasClients("node-01"));
-  ASSERT_EQ(site.NextCommand(), "jettyfleet rollout resume ro-1");
-  site.Type("rollout resume ro-1");
+  ASSERT_EQ(site.NextCommand(), "jettyfleet deploy --continue sim");
+  site.Type("deploy --continue sim");
   site.Wait(kLongEnough);
   EXPECT_EQ(site.Ends().back().state(), v1::OPERATION_STATE_PASSED) << site.Ends().back().reason();
   EXPECT_EQ(site.NodesWith(kSimNew), 4);
@@ -238,7 +238,7 @@ TEST(Consequence, ANodeThatBreaksByItselfAndIsNotCuredPausesADeployment) {
   }
   ASSERT_THAT(site.Ends(), SizeIs(1)) << site.Log();
   EXPECT_THAT(site.Ends()[0].remark_codes(), Contains(v1::REMARK_CODE_NOT_BLAMED)) << site.Log();
-  EXPECT_EQ(site.NextCommand(), "jettyfleet rollout resume ro-1");
+  EXPECT_EQ(site.NextCommand(), "jettyfleet deploy --continue sim");
 }
 
 TEST(Consequence, ANodeThatFailsItsRollbackForItsOwnFaultIsRestarted) {
@@ -248,8 +248,8 @@ TEST(Consequence, ANodeThatFailsItsRollbackForItsOwnFaultIsRestarted) {
   site.world().cluster().deadly_archives[kSimOld] = absl::ZeroDuration();
   site.Wait(kLongEnough);
   site.world().cluster().deadly_archives.clear();
-  ASSERT_EQ(site.NextCommand(), "jettyfleet rollout start sim --restart --node node-01") << site.Log();
-  site.Type("rollout start sim --restart --node node-01");
+  ASSERT_EQ(site.NextCommand(), "jettyfleet restart sim --node node-01") << site.Log();
+  site.Type("restart sim --node node-01");
   site.Wait(kLongEnough);
   EXPECT_TRUE(site.HasClients("node-01")) << site.Log();
   EXPECT_EQ(site.NextCommand(), "");

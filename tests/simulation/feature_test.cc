@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/algorithm/container.h"
+#include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/coordinator/fleet/editable_view.h"
 #include "tests/simulation/calm.h"
@@ -356,6 +357,24 @@ TEST(FeaturesTogether, ARollbackDoesNotCountOnACheckPortThatHasJustOpened) {
   world.Run();
   EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), IsEmpty());
   EXPECT_EQ(world.outcome(), v1::OPERATION_STATE_PASSED);
+}
+
+TEST(Drains, RequestsThatSurviveMaintAreAwaitedThereAndNotBefore) {
+  SimWorld world({.requests_survive_maint = true});
+  world.Run();
+  EXPECT_THAT(CheckHistory(world.history(), /*must_end=*/true), IsEmpty());
+  EXPECT_EQ(world.outcome(), v1::OPERATION_STATE_PASSED);
+  absl::Time drained_at;
+  absl::Duration longest_drain;
+  for (const HistoryEvent& event : world.history().events()) {
+    const v1::NodeStep step = event.record.step_entered().step();
+    if (step == v1::NODE_STEP_DRAIN) drained_at = event.at;
+    if (step == v1::NODE_STEP_MAINT) {
+      EXPECT_LT(event.at - drained_at, absl::Seconds(1));
+    }
+    longest_drain = std::max(longest_drain, FromProto(event.record.node_ended().report().drain()));
+  }
+  EXPECT_GT(longest_drain, absl::Seconds(1));
 }
 
 TEST(OtherBalancers, NoInstanceIsStoppedBehindABalancerThatIgnoresTheDrain) {

@@ -374,6 +374,10 @@ void SimAgent::Observe(const v1::Observe& observe) {
       if (observe.http()) *change->add_http() = cluster_->ReadHttp(host_);
       if (observe.arrivals()) arrivals_.Read(*balancers_, host_, events_->WallNow(), change);
       if (observe.responses()) balancers_->ReadResponses(host_, process_, change);
+      if (observe.logs()) {
+        if (!observe.units()) *change->add_units() = cluster_->ReadUnit(host_);
+        change->mutable_units(0)->add_recent_log("a line of the application's log");
+      }
       if (observe.next()) *change->add_next() = cluster_->ReadNext(host_);
       for (const SimApplication* const other : cluster_->others) {
         if (observe.units()) *change->add_units() = other->ReadUnit(host_);

@@ -28,6 +28,7 @@ SimBalancer::SimBalancer(SimBalancer* first, const SimApplication* application)
   check_interval = first->check_interval;
   fall = first->fall;
   has_driver = first->has_driver;
+  requests_survive_maint = first->requests_survive_maint;
   for (const auto& [name, unused] : cluster_->nodes()) {
     if (application->IsFor(name)) servers_[name].health = MaxHealth();
   }
@@ -86,6 +87,7 @@ std::vector<v1::LbServerFact> SimBalancer::ReadServers() const {
     const bool drained =
         server.state != v1::LbServerFact::ADMIN_STATE_READY && events_->WallNow() >= server.sessions_end;
     fact.set_current_sessions(drained || server.health < kSimRise ? 0 : 3);
+    fact.set_requests_survive_maint(requests_survive_maint);
     clients.AddTo(&fact);
     facts.push_back(fact);
   }
@@ -168,8 +170,7 @@ absl::Time SimBalancer::Hold(const std::string& name, AdminState state, const st
   }
   const bool drained = server.state == v1::LbServerFact::ADMIN_STATE_DRAIN;
   if (!drained) server.drained_at = events_->WallNow();
-  // What is in maint has no session left soon after.
-  if (state == v1::LbServerFact::ADMIN_STATE_MAINT) {
+  if (state == v1::LbServerFact::ADMIN_STATE_MAINT && !requests_survive_maint) {
     if (drained && events_->WallNow() < server.sessions_end) {
       shortest_drain_ = std::min(shortest_drain_, events_->WallNow() - server.drained_at);
     }

@@ -69,6 +69,8 @@ class SimBalancer final : public SimBackend {
   // The balancer is steered by the smallest possible driver, which has no drain and reports nothing but states. Its
   // checks then stand for the failed requests by which it learns to avoid a node.
   bool has_driver = false;
+  // Otherwise a server in maint has no session left soon after, as with `on-marked-down shutdown-sessions`.
+  bool requests_survive_maint = false;
   SimClock clock;
   SimClients clients{events_, chance_, cluster_, this};
   // For planting a bug: leases that never end by themselves.

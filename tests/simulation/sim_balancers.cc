@@ -37,6 +37,7 @@ void SimBalancers::AddHaproxy(const std::string& host) {
   auto haproxy = std::make_unique<SimBalancer>(events_, chance_, cluster_, host, first_check);
   haproxy->clock.since = events_->WallNow();
   haproxy->has_driver = setup_.has_driver && haproxies_.empty();
+  haproxy->requests_survive_maint = setup_.requests_survive_maint;
   haproxies_[host] = haproxy.get();
   Add(std::move(haproxy));
 }

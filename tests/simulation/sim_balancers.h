@@ -27,6 +27,7 @@ struct BalancerSetup {
   bool has_check_port = false;
   bool has_second = false;
   bool has_driver = false;
+  bool requests_survive_maint = false;
   absl::Duration check_interval;
   int fall = 0;
   bool check_is_weak = false;

@@ -16,6 +16,15 @@
 #include "tests/simulation/sim_spec.h"
 
 namespace jettyfleet {
+namespace {
+
+// Returns the word that follows the option, or "".
+std::string ValueOf(const std::vector<std::string>& words, absl::string_view option) {
+  const auto found = absl::c_find(words, option);
+  return found == words.end() || found + 1 == words.end() ? "" : found[1];
+}
+
+}  // namespace
 
 std::string SimDigestOf(const std::string& version) {
   if (version == "2") return kSimNew;
@@ -42,7 +51,10 @@ absl::Status SimOperator::Dispatch(const Words& words) {
   if (words[0] == "drill") return Begin(SpecFor(v1::SCENARIO_EVICT, SimSetup::Rollout::kForward, {words[1]}));
   if (words[0] == "restore") return BeginChange(std::make_unique<EndAllRun>(/*take_over=*/false, &restored_));
   if (words[0] == "node") return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kNodeOut, {words[2]}));
-  if (words[0] == "rollback") return RollBackResource(words);
+  if (words[0] == "rollback") return RunRollbackCommand(words);
+  if (words[0] == "deploy") return words[1] == "--continue" ? ContinueDeployment(words) : Deploy(words[1], "");
+  if (words[0] == "restart") return RunOnNodes(SimSetup::Rollout::kRestart, words);
+  if (words[0] == "patch") return RunOnNodes(SimSetup::Rollout::kTask, words);
   if (words[0] == "rollout") return RunRolloutCommand(words);
   if (words[1] == "apply") return BeginChange(std::make_unique<ReconcileRun>(/*take_over=*/false));
   if (words[1] == "restore") return BeginChange(std::make_unique<RestoreRun>(words[2], RestoreRun::Share::kWhole));
@@ -50,32 +62,42 @@ absl::Status SimOperator::Dispatch(const Words& words) {
 }
 
 absl::Status SimOperator::RunRolloutCommand(const Words& words) {
-  if (absl::c_linear_search(words, "--restart")) {
-    return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kRestart, {words.back()}));
-  }
-  if (words[1] == "start") return Deploy(words);
-  if (words[1] == "restart") return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kRestart, {}));
-  if (words[1] == "task") return Begin(SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kTask, {words[2]}));
-  if (words[1] == "rollback") return RollBack(words.size() > 2 ? words[2] : "");
-  return Resume(words[2]);
+  if (words[1] == "start") return Deploy(ValueOf(words, "--archive"), ValueOf(words, "--node"));
+  if (words[1] == "rollback") return RollBack(words.size() > 2 ? words[2] : "", /*force=*/false);
+  return Resume(words[2], "");
 }
 
-absl::Status SimOperator::Resume(const std::string& id) {
+absl::Status SimOperator::RunOnNodes(SimSetup::Rollout work, const Words& words) {
+  const std::string node = ValueOf(words, "--node");
+  return Begin(SpecFor(v1::SCENARIO_ROLLOUT, work, node.empty() ? Words() : Words{node}));
+}
+
+absl::Status SimOperator::ContinueDeployment(const Words& words) {
+  for (const v1::ReleaseStatus& release : ReleaseStatusesOf(world_->coordinator().view(), false)) {
+    if (release.state() != v1::ReleaseStatus::STATE_PAUSED) continue;
+    return Resume(release.deployment().operation_id(), ValueOf(words, "--version"));
+  }
+  return absl::FailedPreconditionError("no deployment is paused");
+}
+
+absl::Status SimOperator::Resume(const std::string& id, const std::string& version) {
   v1::ResumeOperationRequest request;
+  request.set_version(version);
   request.set_operation_id(id);
   return CarryOut(request);
 }
 
-absl::Status SimOperator::Deploy(const Words& words) {
+absl::Status SimOperator::Deploy(const std::string& archive, const std::string& node) {
   v1::DrillSpec spec = SpecFor(v1::SCENARIO_ROLLOUT, SimSetup::Rollout::kForward, {});
   spec.mutable_rollout()->set_on_failure(on_failure_);
   spec.mutable_rollout()->clear_on_failure_is_default();
-  if (const std::string version = words[4].substr(words[4].find(':') + 1); version != "2") {
-    spec.mutable_rollout()->set_version(version == "VERSION" ? "3" : version);
+  if (const std::string version = archive.substr(archive.find(':') + 1); version != "2") {
+    // In a hint, FILE stands for a corrected release.
+    spec.mutable_rollout()->set_version(version == "FILE" ? "3" : version);
     spec.mutable_rollout()->set_sha256(SimDigestOf(spec.rollout().version()));
   }
-  if (words.size() > 6 && words[5] == "--node") {
-    spec.add_nodes(words[6]);
+  if (!node.empty()) {
+    spec.add_nodes(node);
     spec.mutable_rollout()->set_max_unavailable(1);
   }
   return CarryOut(spec);
@@ -95,7 +117,7 @@ absl::Status SimOperator::CarryOut(const ReleaseRequest& request) {
   return Begin(std::move(plan->spec));
 }
 
-absl::Status SimOperator::RollBack(std::string id) {
+absl::Status SimOperator::RollBack(std::string id, bool force) {
   const v1::ListOperationsResponse operations = ListOperations();
   if (id.empty()) {
     const absl::StatusOr<std::string> chosen = ChooseDeploymentToRollBack(operations);
@@ -104,13 +126,17 @@ absl::Status SimOperator::RollBack(std::string id) {
   }
   v1::RollbackRolloutRequest request;
   request.set_operation_id(id);
+  request.set_force(force);
   return CarryOut(request);
 }
 
-absl::Status SimOperator::RollBackResource(const Words& words) {
+absl::Status SimOperator::RunRollbackCommand(const Words& words) {
+  const bool force = absl::c_linear_search(words, "--force");
+  if (const std::string id = ValueOf(words, "--id"); !id.empty()) return RollBack(id, force);
   v1::RollbackRolloutRequest request;
   request.set_resource(kSimResource);
-  if (words.size() > 2) request.set_to(words[2]);
+  request.set_to(ValueOf(words, "--to"));
+  request.set_force(force);
   return CarryOut(request);
 }
 
@@ -169,7 +195,7 @@ void SimOperator::BeginFollowingOperation() {
   if (const std::optional<v1::DrillSpec> again = NextTryOf(ended); again.has_value()) {
     coordinator.Begin(NextTryId(ended), *again).IgnoreError();
   } else if (ResumesByItself(ended)) {
-    Resume(ended.id).IgnoreError();
+    Resume(ended.id, "").IgnoreError();
   } else {
     CarryOut(AutomaticRollback{ended.id}).IgnoreError();
   }

@@ -26,8 +26,8 @@ class SimOperator {
   SimOperator(SimWorld* world, v1::OnFailure on_failure) : world_(world), on_failure_(on_failure) {}
 
   // Runs a command line without the leading "jettyfleet", and notes the answer in the history. It knows `abort`,
-  // `drill`, `restore`, `rollback [--to VERSION]`, `node out|back`, `route drain|restore|apply` and `rollout
-  // start|restart|task|resume|rollback`. A command that begins an operation returns at once.
+  // `drill`, `restore`, `deploy`, `rollback`, `patch`, `restart`, `node out|back`, `route drain|restore|apply` and
+  // `rollout start|resume|rollback`. A command that begins an operation returns at once.
   absl::Status Run(const std::string& command);
 
   // Begins the rollback that is due after the latest operation, or its next try.
@@ -41,11 +41,13 @@ class SimOperator {
 
   absl::Status Dispatch(const Words& words);
   absl::Status RunRolloutCommand(const Words& words);
-  absl::Status Deploy(const Words& words);
+  absl::Status RunOnNodes(SimSetup::Rollout work, const Words& words);
+  absl::Status ContinueDeployment(const Words& words);
+  absl::Status Deploy(const std::string& archive, const std::string& node);
   absl::Status CarryOut(const ReleaseRequest& request);
-  absl::Status RollBackResource(const Words& words);
-  absl::Status Resume(const std::string& id);
-  absl::Status RollBack(std::string id);
+  absl::Status RunRollbackCommand(const Words& words);
+  absl::Status Resume(const std::string& id, const std::string& version);
+  absl::Status RollBack(std::string id, bool force);
   absl::Status ReturnNode(const Words& words);
   absl::Status BeginChange(std::unique_ptr<ChangeRun> run);
   absl::Status Begin(v1::DrillSpec spec);

@@ -82,6 +82,8 @@ struct SimSetup {
   bool has_check_port = false;
   // The first balancer that has an agent is steered by a driver.
   bool has_driver = false;
+  // A server's open requests end by themselves in maint, as they do with HAProxy's defaults.
+  bool requests_survive_maint = false;
   // A virtual IP starts on this node. It is empty if the site has none.
   std::string address_node;
   // The virtual IP is colocated with Jetty. Otherwise it leaves only with its whole node.

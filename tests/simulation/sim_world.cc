@@ -107,6 +107,7 @@ SimWorld::SimWorld(const SimSetup& setup)
                  {.has_check_port = setup.has_check_port,
                   .has_second = setup.has_second_balancer,
                   .has_driver = setup.has_driver,
+                  .requests_survive_maint = setup.requests_survive_maint,
                   .check_interval = setup.check_interval,
                   .fall = setup.fall,
                   .check_is_weak = setup.check_is_weak}),

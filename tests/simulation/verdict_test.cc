@@ -133,7 +133,7 @@ TEST(Verdict, AnInstanceThatAnOutageHasBrokenAtItsStartIsStartedAgainByFollowing
     person.BeginFollowingOperation();
     if (const std::string next = person.NextCommand(); !next.empty()) {
       ++paused;
-      ASSERT_THAT(next, HasSubstr("rollout resume")) << after;
+      ASSERT_THAT(next, HasSubstr("deploy --continue")) << after;
       ASSERT_TRUE(person.Run(std::string(absl::StripPrefix(next, "jettyfleet "))).ok()) << after;
     }
     world.RunFor(absl::Minutes(4));
@@ -303,7 +303,7 @@ TEST(Verdict, StatusNamesNoCommandUntilALongStartIsOver) {
   EXPECT_EQ(world.coordinator().Holder(), "");
   EXPECT_EQ(person.NextCommand(), "");
   world.RunFor(absl::Minutes(3));
-  EXPECT_THAT(person.NextCommand(), HasSubstr("rollout resume"));
+  EXPECT_THAT(person.NextCommand(), HasSubstr("deploy --continue"));
 }
 
 // Agents report their changes meanwhile, and automatic rollbacks begin.

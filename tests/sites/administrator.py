@@ -95,9 +95,8 @@ class Administrator:
             return answer
         self.has_seen_pause = True
         # If the problem was over by then, the rollout has gone on by itself, and `status` names no command.
-        resume = re.search(r"next: (jettyfleet rollout resume \S+)", self.types("jettyfleet", "status").text)
-        watch = resume and re.search(r"follow it: (.+)", self.types(*resume[1].split()).text)
-        return self.types(*watch[1].split()) if watch else answer
+        resume = re.search(r"next: (jettyfleet \w+ --continue \S+)", self.types("jettyfleet", "status").text)
+        return self.types(*resume[1].split()) if resume else answer
 
     def remedies(self, refused: Answer) -> bool:
         """Types what a refusal advises; if it advises no command, does what its words say, where they are true. False:

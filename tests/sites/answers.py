@@ -25,7 +25,7 @@ def advised(text: str) -> list[str]:
 
 
 def starts_an_operation(command: str) -> bool:
-    return re.match(r"jettyfleet (rollout|drill) start\b", command) is not None
+    return re.match(r"jettyfleet ((rollout|drill) start|deploy|patch|restart)\b", command) is not None
 
 
 def true_causes(causes: Sequence[Cause], answer: Answer) -> list[tuple[Cause, str]]:

@@ -360,9 +360,9 @@ Task<bool> MaintenanceRun::Reboot() {
   }
   TellWait("");
   fact().set_reboot_due(v1::ANSWER_YES);
-  Fail(absl::StrCat(
-      "the reboot was still being refused after ", absl::FormatDuration(kRebootPatience), ": systemctl reboot: ", why,
-      "; once nothing blocks the reboot, run: jettyfleet rollout start --task reboot --node ", record_.node()));
+  Fail(absl::StrCat("the reboot was still being refused after ", absl::FormatDuration(kRebootPatience),
+                    ": systemctl reboot: ", why,
+                    "; once nothing blocks the reboot, run: jettyfleet patch --only-reboot --node ", record_.node()));
   co_return Enter(Fact::PHASE_JOINING);
 }
 

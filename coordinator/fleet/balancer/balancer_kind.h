@@ -21,6 +21,10 @@ class BalancerKind {
   virtual bool IsSteeredOnEachNode() const { return false; }
   // Returns false if a server that is to drain may go straight to maint.
   virtual bool HasDrainState() const { return false; }
+  // Returns true if requests in progress may be cut when the server goes from drain to maint.
+  virtual bool MayMaintCutRequests(const v1::LbServerFact& /*fact*/) const { return false; }
+  // Returns true if a drained server keeps its users' sessions, and the load balancer says when it was last used.
+  virtual bool CanDrainSessions(const v1::LbServerFact& fact) const { return fact.has_last_request_s(); }
   // Returns true if it always reports its own health checks and counts its requests. Its word that a server is in
   // service or down then needs no confirmation by the node.
   virtual bool ReportsChecksAndTraffic() const { return false; }

@@ -12,6 +12,8 @@ namespace {
 class HaproxyBalancer final : public BalancerKind {
  public:
   bool HasDrainState() const override { return true; }
+  bool MayMaintCutRequests(const v1::LbServerFact& fact) const override { return !fact.requests_survive_maint(); }
+  bool CanDrainSessions(const v1::LbServerFact& /*fact*/) const override { return true; }
   bool ReportsChecksAndTraffic() const override { return true; }
   bool CanSetWeightsAndAddresses() const override { return true; }
   v1::Answer IsDown(const v1::LbServerFact& fact) const override { return jettyfleet::IsDown(fact); }

@@ -162,6 +162,10 @@ std::pair<const char*, v1::TimeSpent::Party> NameAndPartyOf(TimedStep step) {
       return {"stop", Spent::PARTY_APPLICATION};
     case TimedStep::kFault:
       return {"fault", Spent::PARTY_OPERATOR};
+    case TimedStep::kDetection:
+      return {"detection", Spent::PARTY_PACEMAKER};
+    case TimedStep::kReboot:
+      return {"reboot", Spent::PARTY_HOST};
     case TimedStep::kSwitch:
       return {"switch", Spent::PARTY_JETTYFLEET};
     case TimedStep::kTask:
@@ -196,6 +200,12 @@ std::vector<TimedSpan> SpansUntil(const Operation& operation, absl::Time ended_a
   AddBakesAndPauses(operation, ended_at, &timeline);
   for (const NodeVisit& visit : operation.visits) {
     AddNodeStates(operation, visit, &timeline);
+    if (visit.HasReached(v1::NODE_STEP_NOTICED)) {
+      timeline.Add(SpanLayer::kWithinState, TimedStep::kDetection, visit.Entered(v1::NODE_STEP_LEAVE),
+                   visit.Reached(v1::NODE_STEP_NOTICED));
+    }
+    timeline.Add(SpanLayer::kWithinState, TimedStep::kReboot, visit.Reached(v1::NODE_STEP_REBOOTS),
+                 visit.Reached(v1::NODE_STEP_TASK_OVER));
     if (!visit.HasReached(v1::NODE_STEP_HAD_TRAFFIC)) continue;
     // Until requests reach the node again, it is the load balancer that holds up the next one.
     const bool got_requests = visit.HasReached(v1::NODE_STEP_TRAFFIC_BACK);

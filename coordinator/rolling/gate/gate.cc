@@ -64,6 +64,7 @@ class Gate : private GateParts {
     JudgeBalancers();
     JudgeLeases();
     JudgeAllServers();
+    JudgeDrainIdle();
     for (const Application& application : applications) {
       if (application.is_own) continue;
       resource_ = application.resource;
@@ -79,6 +80,14 @@ class Gate : private GateParts {
     for (const std::string& name : StartedOn(Fact(), *resource_)) {
       if (!MayBeOut(name)) JudgeServers(name);
     }
+  }
+
+  void JudgeDrainIdle() {
+    if (FromProto(op_.spec.drain_idle()) == absl::ZeroDuration() || op_.Touched()) return;
+    const std::string why = WhySessionsCannotBeDrained(view_, op_.policy.empties_node ? "" : resource_->name(), "");
+    if (why.empty()) return;
+    Refuse(v1::RESULT_CODE_UNSAFE_SETUP,
+           absl::StrCat("--drain-idle would have no effect, because ", why, "; leave it out"));
   }
 
   void JudgeAgents() {

@@ -6,6 +6,7 @@
 
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
+#include "coordinator/rolling/model/timing.h"
 
 namespace jettyfleet {
 
@@ -66,8 +67,16 @@ absl::Duration StopDeadline(const v1::DrillSpec& spec) {
   return FromProto(spec.has_stop_deadline() ? spec.stop_deadline() : spec.step_deadline());
 }
 
+bool HasDrainTimes(const v1::DrillSpec& spec) {
+  return FromProto(spec.drain_min()) > absl::ZeroDuration() || FromProto(spec.drain_idle()) > absl::ZeroDuration();
+}
+
 absl::Duration ConnectionsDeadline(const v1::DrillSpec& spec) {
-  return std::min(FromProto(spec.drain_deadline()), FromProto(spec.step_deadline()) / 2);
+  const absl::Duration drain = FromProto(spec.drain_deadline());
+  const absl::Duration shortest = std::min(drain, FromProto(spec.step_deadline()) / 2);
+  if (HasDrainTimes(spec)) return shortest;
+  if (!spec.has_lease()) return 2 * drain;
+  return std::max(shortest, std::min(2 * drain, FromProto(spec.lease()) - StopDeadline(spec) - kShortestHold));
 }
 
 absl::Duration LongestVisit(const v1::DrillSpec& spec) {

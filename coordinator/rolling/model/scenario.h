@@ -53,7 +53,11 @@ std::vector<const v1::FailureFact*> OurFailures(const Policy& policy, const v1::
 // Returns the time limit for the stop of a node's instance.
 absl::Duration StopDeadline(const v1::DrillSpec& spec);
 
-// Returns how long open connections are waited for once a node's servers are in maintenance.
+// Returns true if the operator has asked for a drain that lets users finish their sessions.
+bool HasDrainTimes(const v1::DrillSpec& spec);
+
+// Returns the longest wait for open connections once a node's servers are in maintenance. The node has to be stopped
+// before its lease ends, if the spec has one already.
 absl::Duration ConnectionsDeadline(const v1::DrillSpec& spec);
 
 // Returns the longest time from a node's gate until it serves again. `spec` must have its defaults filled in.

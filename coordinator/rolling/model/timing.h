@@ -42,6 +42,9 @@ inline constexpr absl::Duration kFenceActionTimeout = absl::Seconds(30);
 // answer is no longer waited for: nobody will begin it any more.
 inline constexpr absl::Duration kDaemonSettle = absl::Seconds(12);
 
+// Open requests get twice this time, which is enough for the usual long polls of 30 s.
+inline constexpr absl::Duration kDefaultDrainDeadline = absl::Seconds(20);
+
 // The shortest hold in the CIB that is worth beginning: the act's own window and a little to see it work.
 inline constexpr absl::Duration kShortestHold = absl::Seconds(15);
 

@@ -69,6 +69,7 @@ v1::OperationEnded BuildOperationEnd(const Operation& operation, const ClusterVi
     *end.mutable_clients() = total->second;
   }
   end.mutable_real_traffic()->Add(traffic.real_traffic.begin(), traffic.real_traffic.end());
+  end.mutable_node_errors()->Add(traffic.node_errors.begin(), traffic.node_errors.end());
   for (const v1::ApplicationReport& other : BuildTrafficReportsOfOtherApplications(operation, view, traffic)) {
     *end.add_applications() = other;
   }

@@ -161,6 +161,7 @@ void ApplicationTrafficWatch::Update(const Operation& operation, const ClusterVi
     for (auto& [name, node] : interval->nodes) node.counts.test_requests = node.counts.test_failures = 0;
   }
   if (interval->has_real_counts && counted_for_ == absl::ZeroDuration()) NoteFirstCounts(*interval, view);
+  error_series_.Add(*interval, now);
   Count(operation, *std::move(interval), now);
 }
 

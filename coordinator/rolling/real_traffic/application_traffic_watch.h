@@ -16,6 +16,7 @@
 #include "coordinator/rolling/model/operation.h"
 #include "coordinator/rolling/real_traffic/absence_cost.h"
 #include "coordinator/rolling/real_traffic/client_presence.h"
+#include "coordinator/rolling/real_traffic/error_series.h"
 #include "coordinator/rolling/real_traffic/lost_sessions.h"
 #include "coordinator/rolling/real_traffic/mixed_release_errors.h"
 #include "coordinator/rolling/real_traffic/node_comparison.h"
@@ -49,6 +50,7 @@ class ApplicationTrafficWatch {
   CostOfAbsence Cost(const Operation& operation) const;
 
   const SiteCondition& site() const { return site_condition_; }
+  const ErrorSeries& error_series() const { return error_series_; }
   // Leaves out a disturbance that a starting node may have caused itself, as after the expiry of its lease.
   std::optional<SiteDisturbance> LatestDisturbance() const;
   absl::Time compared_until() const { return compared_until_; }
@@ -109,6 +111,7 @@ class ApplicationTrafficWatch {
 
   std::string resource_;
   TrafficMeter meter_;
+  ErrorSeries error_series_;
   absl::Time began_at_ = absl::InfiniteFuture();
   absl::Time compared_until_ = absl::InfinitePast();
   std::map<std::string, NodeRole> roles_;

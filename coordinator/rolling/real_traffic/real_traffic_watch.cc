@@ -30,6 +30,7 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
     const bool is_own = resource == operation.spec.resource();
     if (is_own) {
       watch.Update(operation, view, *traffic, now);
+      traffic->node_errors = watch.error_series().Entries();
     } else {
       watch.Update(operation, view, ProbeCountsOfOtherApplication(*traffic, resource), now);
     }

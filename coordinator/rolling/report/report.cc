@@ -191,6 +191,7 @@ v1::OperationReport Report(const Operation& operation, const ClusterView& view, 
   }
   report.mutable_unit_failures()->Add(operation.unit_failures.begin(), operation.unit_failures.end());
   report.set_keeps_no_sessions(KeepsNoSessions(operation, view));
+  report.set_can_drain_sessions(WhySessionsCannotBeDrained(view, operation.spec.resource(), /*node=*/"").empty());
   if (operation.audit.has_value()) *report.mutable_audit() = operation.audit->findings();
   if (operation.end.has_value()) {
     *report.mutable_ended_at() = ToProto(operation.ended_at);

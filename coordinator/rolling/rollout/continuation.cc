@@ -5,6 +5,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "common/hints.h"
+#include "common/operation_name.h"
 #include "common/result_codes.h"
 #include "coordinator/rolling/model/changed_nodes.h"
 #include "coordinator/rolling/model/release_content.h"
@@ -49,15 +51,14 @@ std::optional<v1::Remark> RollbackRemark(const Operation& rollout) {
   if (!(has_replaced || spec.has_continues()) || rollout.policy.release != Policy::Release::kNew) return std::nullopt;
   if (ConsequenceOf(rollout).next() != v1::Consequence::NEXT_ROLLBACK) {
     if (spec.cannot_go_back()) return std::nullopt;
-    return MakeRemark(v1::REMARK_CODE_ROLLBACK_POSSIBLE,
-                      absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
-                                   "' restores the previous archive on the changed nodes"));
+    return MakeRemark(
+        v1::REMARK_CODE_ROLLBACK_POSSIBLE,
+        absl::StrCat("'", RollbackByIdCommand(rollout.id), "' restores the previous release on the changed nodes"));
   }
   const std::string back = FollowingRollbackId(rollout.id);
-  return MakeRemark(
-      v1::REMARK_CODE_ROLLBACK_FOLLOWS,
-      absl::StrCat("rollout ", back, " now restores the previous archive; follow it with 'jettyfleet rollout watch ",
-                   back, "'"));
+  return MakeRemark(v1::REMARK_CODE_ROLLBACK_FOLLOWS,
+                    absl::StrCat("rollout ", back, " now restores the previous release; follow it with '",
+                                 FollowCommand(rollout.cluster, back), "'"));
 }
 
 // Describes the operation `id` as the predecessor of the next one in its chain. `own` is that operation's own
@@ -91,7 +92,7 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id,
                      " is not running, and did not pause after a failure (--on-failure pause), so there is nothing to "
-                     "resume; start a new rollout with 'jettyfleet rollout start'"));
+                     "resume; repeat the command that started it"));
   }
   const std::vector<std::string> left = NodesLeft(rollout);
   if (left.empty()) {
@@ -126,23 +127,22 @@ std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationSta
   if (!Pauses(rollout, outcome)) return outcome == v1::OPERATION_STATE_FAILED ? RollbackRemark(rollout) : std::nullopt;
   if (ResumesByItself(rollout)) {
     const std::string next = NextPartId(rollout.id, rollout.spec);
-    return MakeRemark(
-        v1::REMARK_CODE_RESUMES,
-        absl::StrCat("the site's problem is over, so rollout ", next,
-                     " starts the node once more and goes on; follow it with 'jettyfleet rollout watch ", next, "'"));
+    return MakeRemark(v1::REMARK_CODE_RESUMES, absl::StrCat("the site's problem is over, so rollout ", next,
+                                                            " starts the node once more and goes on; follow it with '",
+                                                            FollowCommand(rollout.cluster, next), "'"));
   }
   const std::vector<std::string> left = NodesLeft(rollout);
   std::vector<std::string> ways;
   if (!left.empty()) {
-    ways.push_back(
-        absl::StrCat("'jettyfleet rollout resume ", rollout.id, "' continues with ", absl::StrJoin(left, ", ")));
+    ways.push_back(absl::StrCat("'", ContinueCommand(rollout.spec, rollout.id, HintUse::kLater), "' continues with ",
+                                absl::StrJoin(left, ", ")));
     if (rollout.stop.has_value() && rollout.stop->cause() == v1::StopRequested::CAUSE_ALERT) {
       ways.back() += ", and ignores any alerts (alerts.stop_on) that are active when you resume";
     }
   }
   if (rollout.policy.changes_release() && !rollout.spec.rollout().cannot_go_back()) {
-    ways.push_back(absl::StrCat("'jettyfleet rollout rollback ", rollout.id,
-                                "' restores the previous archive on the changed nodes"));
+    ways.push_back(
+        absl::StrCat("'", RollbackByIdCommand(rollout.id), "' restores the previous release on the changed nodes"));
   }
   if (ways.empty()) return std::nullopt;
   return MakeRemark(v1::REMARK_CODE_PAUSED_AFTER_FAILURE,

@@ -99,6 +99,11 @@ absl::Time WatchedUntil(const Operation& operation) {
   if (operation.visits.empty() || operation.Current() != nullptr) {
     return absl::InfinitePast();
   }
+  const auto was_changed = [&operation](const NodeRun& run) {
+    return run.Group() == operation.visits.back().Group() && operation.Touched(run.node);
+  };
+  // A node that had nothing to patch needs no watch. The node before it has had its own.
+  if (operation.policy.runs_task && absl::c_none_of(operation.visits, was_changed)) return absl::InfinitePast();
   const absl::Duration bake = FromProto(operation.spec.rollout().bake());
   if (!operation.policy.is_urgent || operation.AllVisited()) return WatchedSince(operation) + bake;
   // A rollback hurries while the release that it removes still has clients. After a failed deployment, the previous

@@ -1,5 +1,6 @@
 #include "coordinator/rolling/steps/disable_servers.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -38,6 +39,15 @@ StepResult AwaitVerifiedDrain(const NodeRun& run, const LbDrain& drain, KeptConn
                             "the node to confirm that it no longer receives requests");
 }
 
+// Open requests get the time that the state `drain` has not used.
+absl::Duration TimeForOpenRequests(const NodeRun& run, const v1::DrillSpec& spec) {
+  const absl::Duration longest = ConnectionsDeadline(spec);
+  if (HasDrainTimes(spec) || !run.entered.contains(v1::NODE_STEP_DRAIN)) return longest;
+  const absl::Duration deadline = FromProto(spec.drain_deadline());
+  const absl::Duration used = run.Entered(v1::NODE_STEP_MAINT) - run.Entered(v1::NODE_STEP_DRAIN);
+  return std::min(longest, 2 * deadline - std::clamp(used, absl::ZeroDuration(), deadline));
+}
+
 StepResult DisableNodeServers(const NodeRun& run, StepContext* context) {
   const LbDrain drain = BuildLbDrain(context->op, context->view, run);
   const DrainProgress progress = DisableServers(drain, context);
@@ -47,7 +57,7 @@ StepResult DisableNodeServers(const NodeRun& run, StepContext* context) {
   RETURN_UNLESS_DONE(progress.result);
   if (!drain.servers.empty() && NeedsTrafficSeenByNode(run, *context)) context->Traffic(TrafficCommand::kReconnect);
   RETURN_UNLESS_DONE(AwaitVerifiedDrain(run, drain, KeptConnections::kTolerated, context));
-  RETURN_UNLESS_DONE(AwaitConnections(drain, progress.load, ConnectionsDeadline(context->op.spec),
+  RETURN_UNLESS_DONE(AwaitConnections(drain, progress.load, TimeForOpenRequests(run, context->op.spec),
                                       run.Entered(v1::NODE_STEP_MAINT), context));
   const bool may_cut = context->op.spec.budget().has_cut_connections() && progress.load.connections() > 0;
   if (!may_cut) RETURN_UNLESS_DONE(AwaitVerifiedDrain(run, drain, KeptConnections::kCounted, context));
@@ -59,7 +69,9 @@ StepResult DisableNodeServers(const NodeRun& run, StepContext* context) {
 absl::Time DisableDeadlineAt(const NodeRun& run, const StepContext& context) {
   // A node whose servers are disabled has no deadline, because it only waits for the other nodes of its group.
   if (run.HasReached(v1::NODE_STEP_MAINT)) return absl::InfiniteFuture();
-  return context.op.Since(run, v1::NODE_STEP_MAINT) + FromProto(context.op.spec.step_deadline());
+  const absl::Duration step = FromProto(context.op.spec.step_deadline());
+  return context.op.Since(run, v1::NODE_STEP_MAINT) +
+         std::max(step, TimeForOpenRequests(run, context.op.spec) + step / 2);
 }
 
 std::string ExplainLateDisable(const NodeRun&, const StepContext&) {

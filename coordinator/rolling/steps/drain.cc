@@ -10,6 +10,7 @@
 #include "coordinator/fleet/servers.h"
 #include "coordinator/hold/lb_drain.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/node/lb_servers.h"
 #include "coordinator/rolling/node/node_traffic.h"
 #include "coordinator/rolling/repair/repair.h"
@@ -50,7 +51,10 @@ StepResult ReplaceProbeUsers(const NodeRun& run, StepContext* context) {
 }
 
 StepResult Drain(const NodeRun& run, StepContext* context) {
-  const DrainTime time{FromProto(context->op.spec.drain_min()), FromProto(context->op.spec.drain_idle())};
+  const v1::DrillSpec& spec = context->op.spec;
+  const DrainTime time{.least = FromProto(spec.drain_min()),
+                       .idle = FromProto(spec.drain_idle()),
+                       .waits_in_maint = !HasDrainTimes(spec)};
   const absl::Time entered = run.Entered(v1::NODE_STEP_DRAIN);
   const absl::Time since = std::max(entered, run.Reached(v1::NODE_STEP_ADDRESS_MOVED));
   const DrainProgress progress =

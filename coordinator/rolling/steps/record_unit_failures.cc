@@ -16,7 +16,7 @@ constexpr absl::Duration kUnitLogWait = absl::Seconds(6);
 
 bool IsFailureRecorded(const Operation& operation, const v1::UnitFailure& failure) {
   return absl::c_any_of(operation.unit_failures, [&failure](const v1::UnitFailure& recorded) {
-    return recorded.node() == failure.node() && recorded.unit() == failure.unit() &&
+    return recorded.node() == failure.node() && recorded.unit() == failure.unit() && !recorded.failed_requests() &&
            (recorded.health_status() == 0 || failure.health_status() != 0);
   });
 }
@@ -57,14 +57,49 @@ std::optional<v1::UnitFailure> FindUnrecordedFailure(const StepContext& context)
   return pending;
 }
 
+// Records the log of each node that was found worse than the others, unless the report has that run's log already.
+StepResult RecordLogsOfWorseNodes(StepContext* context) {
+  const Operation& operation = context->op;
+  if (!operation.is_stopped() || context->resource == nullptr) return StepResult::Done();
+  const absl::Time deadline = operation.stop_at + kUnitLogWait;
+  StepResult result = StepResult::Done();
+  for (const std::string& node : operation.stop->worse_nodes()) {
+    const HostView* const host = ConnectedNode(context->view, node);
+    const v1::UnitFact* const unit = host == nullptr ? nullptr : UnitOf(*host, *context->resource);
+    const auto is_of_this_run = [&](const v1::UnitFailure& recorded) {
+      return recorded.node() == node && recorded.invocation_id() == unit->invocation_id();
+    };
+    if (unit == nullptr || absl::c_any_of(operation.unit_failures, is_of_this_run)) continue;
+    if (host->fresh.logs < operation.stop_at) {
+      if (context->now >= deadline) continue;
+      context->Ask(*host, Reach::Fact::kLogs, kGatePoll, operation.stop_at);
+      context->WakeAt(deadline);
+      result = StepResult::Waiting("the log of a node that has failed").Until(deadline);
+    } else if (!unit->recent_log().empty()) {
+      v1::UnitFailure failure;
+      *failure.mutable_at() = ToProto(operation.stop_at);
+      failure.set_node(node);
+      failure.set_unit(unit->unit());
+      failure.set_invocation_id(unit->invocation_id());
+      failure.set_failed_requests(true);
+      *failure.mutable_log() = unit->recent_log();
+      return context->RecordUnitFailure(failure);
+    }
+  }
+  return result;
+}
+
 StepResult RecordUnitFailures(StepContext* context) {
   const std::optional<v1::UnitFailure> failure = FindUnrecordedFailure(*context);
-  if (!failure.has_value() || failure->log_pending()) return StepResult::Done();
-  return context->RecordUnitFailure(*failure);
+  if (failure.has_value() && !failure->log_pending()) return context->RecordUnitFailure(*failure);
+  // The withdrawal of a worse node does not wait for its log.
+  StepResult logs = RecordLogsOfWorseNodes(context);
+  return logs.ends_decision() ? logs : StepResult::Done();
 }
 
 StepResult AwaitUnitLogs(StepContext* context) {
   if (!context->op.is_stopped()) return StepResult::Done();
+  RETURN_UNLESS_DONE(RecordLogsOfWorseNodes(context));
   const std::optional<v1::UnitFailure> failure = FindUnrecordedFailure(*context);
   if (!failure.has_value()) return StepResult::Done();
   const absl::Time deadline = context->op.stop_at + kUnitLogWait;

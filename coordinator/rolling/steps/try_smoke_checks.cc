@@ -123,7 +123,7 @@ StepResult TryApplication(const Application& application, StepContext* context) 
   }
   // An implicit test refuses nothing: where it does not work, it is left out.
   if (!all.done() || plan->is_implicit) return all;
-  // A resumed rollout has had its trial, and `rollout resume` has no option to leave this one out.
+  // A resumed rollout has had its trial, and a continuation has no option to leave this one out.
   bool is_sound = context->op.spec.rollout().has_continues() ||
                   absl::c_any_of(trials, [](const IssuedAction* trial) { return HasPassedSmokeTest(trial->result); });
   if (!is_sound && !nodes.others.empty()) {

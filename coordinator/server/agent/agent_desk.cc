@@ -28,7 +28,8 @@ bool Covers(const v1::Observe& under_way, const v1::Observe& wanted) {
   return (under_way.cluster() || !wanted.cluster()) && (under_way.cib() || !wanted.cib()) &&
          (under_way.units() || !wanted.units()) && (under_way.http() || !wanted.http()) &&
          (under_way.lb_servers() || !wanted.lb_servers()) && (under_way.next() || !wanted.next()) &&
-         (under_way.arrivals() || !wanted.arrivals()) && (under_way.responses() || !wanted.responses());
+         (under_way.arrivals() || !wanted.arrivals()) && (under_way.responses() || !wanted.responses()) &&
+         (under_way.logs() || !wanted.logs());
 }
 
 bool AsksApplication(const v1::Observe& observe) { return observe.http() || observe.next(); }

@@ -1,5 +1,6 @@
 #include "coordinator/server/apply/apply_desk.h"
 
+#include <atomic>
 #include <utility>
 #include <vector>
 
@@ -15,9 +16,11 @@
 #include "coordinator/journal/records.h"
 #include "coordinator/plan/describe.h"
 #include "coordinator/plan/describe_balancers.h"
+#include "coordinator/plan/describe_sessions.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/plan/prediction.h"
 #include "coordinator/plan/unit_choice.h"
+#include "coordinator/probe/reach_check.h"
 #include "coordinator/probe/traffic_requests.h"
 #include "coordinator/server/apply/task_lists.h"
 
@@ -26,6 +29,9 @@ namespace {
 
 constexpr absl::Duration kPredictionPatience = absl::Seconds(60);
 constexpr absl::Duration kInspectionTimeout = absl::Seconds(10);
+constexpr absl::Duration kUrlTrialTimeout = absl::Seconds(3);
+constexpr std::size_t kMaxUrlTrials = 32;
+constexpr absl::Duration kLongestReadyDeadline = absl::Hours(1);
 
 // The two are alike on the wire.
 v1::ApplyProgress AsApplyProgress(const v1::RouteProgress& line) {
@@ -97,6 +103,30 @@ void InspectBalancers(Agents& agents, const ClusterView& view, const std::map<st
     (*balancers)[name].addresses.assign(addresses.begin(), addresses.end());
   }
   if (balancers->empty()) done(*balancers);
+}
+
+struct UrlTrial {
+  // AdoptAnsweringUrl explains these.
+  std::vector<std::string> failures;
+  v1::Answer starts_sessions = v1::ANSWER_UNSPECIFIED;
+};
+
+// Requests one URL after the other until one answers. It blocks.
+UrlTrial TryUrls(const std::vector<DescribeResult::UrlCandidate>& candidates, const std::atomic<bool>& stop) {
+  UrlTrial trial;
+  for (const DescribeResult::UrlCandidate& candidate : candidates) {
+    WalkOrder order{.urls = {candidate.url}, .requests = 1, .longest = kUrlTrialTimeout};
+    order.traffic.set_requests_per_second(1);
+    order.traffic.set_virtual_users(1);
+    *order.traffic.mutable_timeout() = ToProto(kUrlTrialTimeout);
+    const WalkAnswer answer = WalkSession(order, stop);
+    const bool has_answered = answer.usable.ok() && answer.requests > 0 && answer.failures == 0;
+    trial.failures.push_back(has_answered ? "" : answer.first_failure.empty() ? "no response" : answer.first_failure);
+    if (!has_answered) continue;
+    trial.starts_sessions = answer.kept > 0 ? v1::ANSWER_YES : v1::ANSWER_NO;
+    break;
+  }
+  return trial;
 }
 
 }  // namespace
@@ -201,7 +231,8 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
     left_servers->ReturnToService(agents_, id, [stream](const v1::ApplyProgress& line) { stream->Write(line); });
     return absl::OkStatus();
   };
-  auto run = std::make_unique<ApplyRun>(ApplyOrder{description, request.allow_disruption()});
+  const absl::Duration ready_deadline = std::min(FromProto(request.ready_deadline()), kLongestReadyDeadline);
+  auto run = std::make_unique<ApplyRun>(ApplyOrder{description, request.allow_disruption(), ready_deadline});
   const absl::Status begun = Begin(std::move(order), std::move(run), stream, left_servers);
   if (!begun.ok()) stream->Close(begun);
 }
@@ -310,6 +341,20 @@ void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode
   }
 }
 
+void ApplyDesk::FinishDescribe(DescribeResult found, v1::DescribeResponse* response, Done done) {
+  if (url_trials_.size() >= kMaxUrlTrials) {
+    return done(absl::UnavailableError("too many clusters are being described at once; try again"));
+  }
+  const auto finish = [found, response, done = std::move(done)](const UrlTrial& trial) mutable {
+    AdoptAnsweringUrl(trial.failures, &found);
+    DescribeSessions(trial.starts_sessions, &found);
+    *response->mutable_description() = found.description;
+    for (const std::string& remark : found.remarks) response->add_remarks(remark);
+    done(absl::OkStatus());
+  };
+  url_trials_.Run(std::bind_front(TryUrls, found.url_candidates), finish);
+}
+
 void ApplyDesk::Describe(const std::string& cluster, const std::string& url, v1::DescribeResponse* response,
                          Done done) {
   look_.Everywhere(cluster, [this, cluster, url, response, done = std::move(done)](absl::Time) {
@@ -322,9 +367,8 @@ void ApplyDesk::Describe(const std::string& cluster, const std::string& url, v1:
         const auto finish = [=, this](const InspectedBalancers& balancers) {
           DescribeResult result = with_releases;
           const absl::Status completed = DescribeBalancers(*registry_.Find(cluster), balancers, url, &result);
-          *response->mutable_description() = result.description;
-          for (const std::string& remark : result.remarks) response->add_remarks(remark);
-          done(completed);
+          if (!completed.ok()) return done(completed);
+          FinishDescribe(std::move(result), response, done);
         };
         InspectBalancers(agents_, *registry_.Find(cluster), registry_.BalancersFor(cluster), id, finish);
       });

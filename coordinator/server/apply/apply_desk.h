@@ -10,8 +10,10 @@
 #include "absl/status/status.h"
 #include "common/description/url_login.h"
 #include "coordinator/change/apply_run.h"
+#include "coordinator/core/core_loop.h"
 #include "coordinator/journal/journal.h"
 #include "coordinator/journal/stores.h"
+#include "coordinator/plan/describe.h"
 #include "coordinator/plan/planner.h"
 #include "coordinator/plan/unknown_names.h"
 #include "coordinator/rpc/response_stream.h"
@@ -78,6 +80,8 @@ class ApplyDesk : public Desk {
                      std::shared_ptr<LeftServers> left_servers = nullptr);
   // Stores the description and its logins, and makes them the cluster's.
   absl::Status Store(const v1::ClusterDescription& description, const UrlLogins& logins);
+  // Tries the URLs that were found on a thread of its own, and then answers.
+  void FinishDescribe(DescribeResult found, v1::DescribeResponse* response, Done done);
   void FinishPlan(v1::ClusterDescription description, const TasksByNode& tasks, bool shows_secrets,
                   v1::PlanResponse* response, Done done);
 
@@ -88,6 +92,7 @@ class ApplyDesk : public Desk {
   FleetStore& store_;
   UrlLoginStore logins_;
   Follower follower_;
+  SideThreads url_trials_{core_};
   std::map<std::string, Applying> applying_;  // by cluster
 };
 

@@ -17,9 +17,14 @@
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "common/safeguards.h"
+#include "coordinator/fleet/client_counts.h"
+#include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/plan/planner.h"
+#include "coordinator/releases/node_release.h"
 #include "coordinator/releases/release_status.h"
+#include "coordinator/rolling/repair/repair.h"
 #include "coordinator/rpc/grpc_status.h"
 #include "coordinator/verify/arrival_counts.h"
 #include "coordinator/verify/judge.h"
@@ -46,6 +51,20 @@ void AddHost(const HostView& host, bool summary, v1::HostStatus* status) {
   }
   status->mutable_warnings()->Assign(host.warnings.begin(), host.warnings.end());
   *status->mutable_report() = host.report;
+}
+
+v1::ApplicationStatus StatusOfApplication(const ClusterView& view, const v1::ResourceDescription& resource,
+                                          absl::Time now) {
+  v1::ApplicationStatus application;
+  application.set_resource(resource.name());
+  application.set_expected_nodes(InstancesExpected(view.description, resource, view));
+  if (const HostView* const dc = DcView(view)) {
+    for (const std::string& node : NodesWithInstance(view, resource)) {
+      if (TakesClients(view, dc->report.cluster(), resource, node, absl::InfinitePast())) application.add_serving(node);
+    }
+  }
+  AddClientCounts(view, now, &application);
+  return application;
 }
 
 // All but the operation that holds it. `summary`: of hosts only whether they are connected, of the description only the
@@ -84,6 +103,9 @@ v1::ClusterStatus StatusOf(const ClusterView& view, bool summary, absl::Time now
     *status.mutable_description()->mutable_labels() = view.description.labels();
   } else {
     *status.mutable_description() = view.description;
+    for (const v1::ResourceDescription& resource : view.description.resources()) {
+      *status.add_applications() = StatusOfApplication(view, resource, now);
+    }
   }
   return status;
 }
@@ -118,6 +140,9 @@ std::vector<std::string> WorstOf(const std::map<std::string, ClusterView>& clust
   for (auto& [rank, name] : ranked) names.push_back(std::move(name));
   return names;
 }
+
+// One request for the status must not wake the load balancers of an entire fleet.
+constexpr int kMaxClustersWithClients = 10;
 
 // Verifications that ask at the same time.
 constexpr std::size_t kMostAsking = 8;
@@ -157,12 +182,32 @@ absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
   for (const std::string& warning : registry_.coordinator_warnings()) response->add_warnings(warning);
   for (const Safeguard& safeguard : Safeguards()) response->add_safeguards(safeguard.field);
   *response->mutable_coordinator_hosts() = hosts_();
+  const absl::Status added = AddClusters(request, only, response);
+  if (added.ok() && request.with_clients()) RequestClientCounts(response);
+  return added;
+}
+
+void FleetDesk::RequestClientCounts(v1::GetStatusResponse* response) {
+  if (response->clusters_size() > kMaxClustersWithClients) return;
+  v1::Observe observe;
+  observe.set_lb_servers(true);
+  for (v1::ClusterStatus& cluster : *response->mutable_clusters()) {
+    for (const std::string& host : HostsWithOutdatedCounts(*registry_.Find(cluster.cluster()), clock_.WallNow())) {
+      agents_.Observe(cluster.cluster(), host, observe);
+      cluster.set_awaits_clients(true);
+    }
+  }
+}
+
+absl::Status FleetDesk::AddClusters(const v1::GetStatusRequest& request, const std::string& only,
+                                    v1::GetStatusResponse* response) {
+  const auto& clusters = registry_.clusters();
   std::size_t bytes = 0;
   const auto add = [&](const std::string& name, const ClusterView& view) {
     v1::ClusterStatus& status = *response->add_clusters();
     status = StatusOf(view, request.summary(), clock_.WallNow());
     status.set_running_operation(claims_.HolderOf(name));
-    status_filler_(view, &status);
+    status_filler_(request, view, &status);
     bytes += status.ByteSizeLong();
   };
   if (!only.empty()) {

@@ -30,7 +30,8 @@ class FleetDesk : public Desk {
         hosts_(std::move(hosts)) {}
 
   // Adds what other parts of the coordinator know to a cluster's status.
-  using StatusFiller = std::function<void(const ClusterView& view, v1::ClusterStatus* status)>;
+  using StatusFiller =
+      std::function<void(const v1::GetStatusRequest& request, const ClusterView& view, v1::ClusterStatus* status)>;
   void set_status_filler(StatusFiller filler) { status_filler_ = std::move(filler); }
 
   // Reads the stored descriptions; before any agent connects.
@@ -47,6 +48,10 @@ class FleetDesk : public Desk {
   absl::Status Outrank(const std::string& cluster);
 
  private:
+  // Has the load balancers read their counts, which a later request for the status then finds in the view.
+  void RequestClientCounts(v1::GetStatusResponse* response);
+  absl::Status AddClusters(const v1::GetStatusRequest& request, const std::string& only,
+                           v1::GetStatusResponse* response);
   void FinishDiscover(const std::string& cluster, absl::Time since, const JavaUnits& java,
                       v1::DiscoverResponse* response) const;
   // Calls `done` when the hosts that count requests have been read since then, or have not answered in time.
@@ -60,7 +65,7 @@ class FleetDesk : public Desk {
   FleetStore& store_;
   const std::string coordinator_uuid_;
   const std::function<v1::GetCoordinatorHostsResponse()> hosts_;
-  StatusFiller status_filler_ = [](const ClusterView&, v1::ClusterStatus*) {};
+  StatusFiller status_filler_ = [](const v1::GetStatusRequest&, const ClusterView&, v1::ClusterStatus*) {};
   SideThreads asking_{core_};
 };
 

@@ -170,7 +170,7 @@ void PageDesk::Serve(const HttpRequest& request, const Answered& answered) {
   }
   if (address.folder == "live") return Listen(request, session, answered);
   if (address.folder.empty()) return ShowFleet(who, address, answered);
-  if (address.folder == "cluster") return ShowCluster(who, address.name, answered);
+  if (address.folder == "cluster") return ShowCluster(who, address.name, /*is_home_page=*/false, answered);
   if (address.folder == "operations") return ShowOperations(who, address, answered);
   if (address.folder == "operation") return ShowOperation(who, address.name, answered);
   if (address.folder == "report") return SendReport(who, address.name, answered);
@@ -288,6 +288,9 @@ void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, con
     sources_.strip(who, seen.get());
     fleet = std::move(seen);
   }
+  if (fleet->clusters_size() == 1 && address.Query("search").empty()) {
+    return ShowCluster(who, fleet->clusters(0).cluster(), /*is_home_page=*/true, answered);
+  }
   Show(
       who,
       [fleet = std::move(fleet), search = address.Query("search"), coordinator = sources_.coordinator(),
@@ -295,10 +298,13 @@ void PageDesk::ShowFleet(const std::string& who, const PageAddress& address, con
       answered);
 }
 
-void PageDesk::ShowCluster(const std::string& who, const std::string& name, const Answered& answered) {
+void PageDesk::ShowCluster(const std::string& who, const std::string& name, bool is_home_page,
+                           const Answered& answered) {
   if (name.empty()) return Refuse(who, absl::NotFoundError("The address names no cluster."), answered);
   v1::GetStatusRequest request;
   request.set_cluster(name);
+  request.set_with_clients(true);
+  request.set_with_history(true);
   v1::GetStatusResponse status;
   if (const absl::Status found = sources_.status(request, &status); !found.ok()) return Refuse(who, found, answered);
   if (!sources_.strip(who, &status) || status.clusters().empty()) return Hide(who, answered);
@@ -308,6 +314,12 @@ void PageDesk::ShowCluster(const std::string& who, const std::string& name, cons
   v1::ListOperationsResponse operations;
   const absl::Status read = sources_.operations(wanted, &operations);
   if (!read.ok()) return Refuse(who, read, answered);
+  if (is_home_page) {
+    return Show(who,
+                std::bind_front(OnlyClusterPage, std::move(status), std::move(operations), sources_.coordinator(),
+                                clock_.WallNow()),
+                answered);
+  }
   v1::ClusterStatus& cluster = *status.mutable_clusters(0);
   Show(who, std::bind_front(ClusterPage, std::move(cluster), std::move(operations), clock_.WallNow()), answered);
 }
@@ -324,6 +336,15 @@ void PageDesk::ShowOperations(const std::string& who, const PageAddress& address
   Show(who, std::bind_front(OperationsPage, std::move(operations), clock_.WallNow()), answered);
 }
 
+v1::ClusterStatus PageDesk::StatusOfCluster(const std::string& who, const std::string& name) const {
+  v1::GetStatusRequest request;
+  request.set_cluster(name);
+  v1::GetStatusResponse status;
+  const bool is_known =
+      sources_.status(request, &status).ok() && sources_.strip(who, &status) && !status.clusters().empty();
+  return is_known ? status.clusters(0) : v1::ClusterStatus();
+}
+
 void PageDesk::ShowOperation(const std::string& who, const std::string& id, const Answered& answered) {
   v1::OperationReport report;
   if (const absl::Status found = sources_.operation(id, &report); !found.ok()) return Refuse(who, found, answered);
@@ -334,12 +355,7 @@ void PageDesk::ShowOperation(const std::string& who, const std::string& id, cons
     return true;
   });
   if (!read.ok()) return Refuse(who, absl::InternalError(read.message()), answered);
-  v1::GetStatusRequest request;
-  request.set_cluster(report.spec().cluster());
-  v1::GetStatusResponse status;
-  // The cluster may be gone by now.
-  if (!sources_.status(request, &status).ok()) status.add_clusters();
-  v1::ClusterStatus& cluster = *status.mutable_clusters(0);
+  v1::ClusterStatus cluster = StatusOfCluster(who, report.spec().cluster());
   Show(who, std::bind_front(OperationPage, std::move(report), std::move(cluster), std::move(records), clock_.WallNow()),
        answered);
 }
@@ -348,10 +364,10 @@ void PageDesk::SendReport(const std::string& who, const std::string& id, const A
   auto report = std::make_shared<v1::OperationReport>();
   if (const absl::Status found = sources_.operation(id, report.get()); !found.ok()) return Refuse(who, found, answered);
   if (!sources_.strip(who, report.get())) return Hide(who, answered);
-  aside_.Post([report, answered, now = clock_.WallNow()] {
+  aside_.Post([report, answered, cluster = StatusOfCluster(who, report->spec().cluster()), now = clock_.WallNow()] {
     answered(Strict({200,
                      kHtml,
-                     RenderReportHtml(*report, now),
+                     RenderReportHtml(*report, now, cluster),
                      {{"Content-Disposition", absl::StrCat("attachment; filename=\"", report->id(), ".html\"")}}}));
   });
 }

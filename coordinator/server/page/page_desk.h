@@ -125,8 +125,10 @@ class PageDesk {
   void Hide(const std::string& who, const Answered& answered);
 
   void ShowFleet(const std::string& who, const PageAddress& address, const Answered& answered);
-  void ShowCluster(const std::string& who, const std::string& name, const Answered& answered);
+  void ShowCluster(const std::string& who, const std::string& name, bool is_home_page, const Answered& answered);
   void ShowOperations(const std::string& who, const PageAddress& address, const Answered& answered);
+  // Returns an empty status if the cluster is gone.
+  v1::ClusterStatus StatusOfCluster(const std::string& who, const std::string& name) const;
   void ShowOperation(const std::string& who, const std::string& id, const Answered& answered);
   void SendReport(const std::string& who, const std::string& id, const Answered& answered);
   void ShowSchedules(const std::string& who, const Answered& answered);

@@ -227,9 +227,10 @@ std::string OperationDesk::RunningOn(const std::string& cluster) const {
   return found == running_.end() ? "" : found->second->runner.operation().id;
 }
 
-bool OperationDesk::IsPaused(const std::string& cluster) const {
+const Operation* OperationDesk::FindPaused(const std::string& cluster) const {
   const auto found = running_.find(cluster);
-  return found != running_.end() && ReportOf(*found->second).state() == v1::OPERATION_STATE_PAUSED;
+  const bool is_paused = found != running_.end() && ReportOf(*found->second).state() == v1::OPERATION_STATE_PAUSED;
+  return is_paused ? &found->second->runner.operation() : nullptr;
 }
 
 std::vector<v1::Wait> OperationDesk::CurrentWaits(const std::string& cluster) const {
@@ -307,8 +308,7 @@ absl::Status OperationDesk::SetPause(const std::string& operation_id, bool pause
                                      const std::string& why) {
   Running* const running = FindRunning(operation_id);
   if (running == nullptr) {
-    return absl::NotFoundError(
-        absl::StrCat("operation ", operation_id, " is not running; see 'jettyfleet rollout list'"));
+    return absl::NotFoundError(absl::StrCat("operation ", operation_id, " is not running; see 'jettyfleet status'"));
   }
   running->input.pause_request = {pause, why.empty() ? who : absl::StrCat(who, ": ", why), clock_.WallNow()};
   core_.Post([this, cluster = running->cluster] { OnChanged(cluster); });
@@ -430,16 +430,19 @@ absl::Status OperationDesk::GetWithSeconds(const std::string& cluster, const std
   absl::StatusOr<std::vector<v1::TrafficSecond>> rows;
   std::vector<v1::StepMark> marks;
   std::vector<v1::StepSpan> spans;
+  auto& node_errors = *report->mutable_seconds()->mutable_node_errors();
   if (const Running* const running = FindRunning(report->id()); running != nullptr) {
     rows = running->seconds.Rows(running->probe.get());
     marks = StepMarks(running->runner.operation());
     spans = StepSpans(running->runner.operation(), clock_.WallNow());
+    node_errors.Assign(running->input.traffic.node_errors.begin(), running->input.traffic.node_errors.end());
   } else {
     Operation operation;
     if (const absl::Status replayed = Replay("", report->id(), &operation); !replayed.ok()) return replayed;
     rows = history_.FindSeconds(report->id());
     marks = StepMarks(operation);
     spans = StepSpans(operation, clock_.WallNow());
+    if (operation.end.has_value()) node_errors = operation.end->node_errors();
   }
   if (!rows.ok()) return rows.status();
   *report->mutable_seconds()->mutable_rows() = {rows->begin(), rows->end()};
@@ -470,8 +473,7 @@ absl::Status OperationDesk::Replay(const std::string& cluster, const std::string
     operation->ended_at = last_at;
   }
   if (any && (cluster.empty() || operation->cluster == cluster)) return absl::OkStatus();
-  return absl::NotFoundError(
-      absl::StrCat("unknown operation ", operation_id, "; see 'jettyfleet drill list' and 'jettyfleet rollout list'"));
+  return absl::NotFoundError(absl::StrCat("unknown operation ", operation_id, "; 'jettyfleet events' shows the IDs"));
 }
 
 v1::OperationReport OperationDesk::ReportOf(const Running& running) const {

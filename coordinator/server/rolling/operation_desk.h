@@ -90,8 +90,8 @@ class OperationDesk : public Desk {
   // The drill or rollout; empty when none runs.
   std::string RunningOn(const std::string& cluster) const;
 
-  // Returns true if the cluster's operation is paused and has no node out.
-  bool IsPaused(const std::string& cluster) const;
+  // Returns the cluster's operation if it is paused and has no node out, and otherwise null.
+  const Operation* FindPaused(const std::string& cluster) const;
   // Returns what the cluster's running operation is waiting for.
   std::vector<v1::Wait> CurrentWaits(const std::string& cluster) const;
 

@@ -12,6 +12,7 @@
 #include "common/archive/archive_name.h"
 #include "common/archive/release_kind.h"
 #include "common/clock.h"
+#include "common/hints.h"
 #include "common/log.h"
 #include "common/operation_name.h"
 #include "common/proto_time.h"
@@ -306,7 +307,7 @@ absl::Status RolloutDesk::Admit(const v1::StartRolloutRequest& request, v1::Star
   if (!blackout.empty()) {
     const std::string text = absl::StrCat("cluster ", view.cluster, " has a ", blackout);
     if (request.respects_blackout())
-      return RefusalError(v1::RESULT_CODE_BLACKOUT, absl::StrCat(text, "; to deploy anyway, add --despite-blackout"));
+      return RefusalError(v1::RESULT_CODE_BLACKOUT, absl::StrCat(text, "; to go ahead anyway, add --despite-blackout"));
     response->add_warnings(text);
   }
   // A rollout that can never start does not wait for its turn first.
@@ -541,8 +542,8 @@ void RolloutDesk::FollowUp(const Operation& ended) {
   if (plan.ok() && plan->next == ReleasePlan::Next::kNothing) return;
   const absl::Status begun = plan.ok() ? operations_.StartFollowing(plan->spec, plan->operation_id) : plan.status();
   if (begun.ok()) return;
-  LogError(absl::StrCat("rollout ", ended.id, " could not be rolled back: ", begun.message(),
-                        "; run 'jettyfleet rollout rollback ", ended.id, "'"));
+  LogError(absl::StrCat("rollout ", ended.id, " could not be rolled back: ", begun.message(), "; run '",
+                        RollbackByIdCommand(ended.id), "'"));
 }
 
 void RolloutDesk::OnOperation(const Operation& operation) {

@@ -5,10 +5,12 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "common/result_codes.h"
 #include "coordinator/change/route_runs.h"
 #include "coordinator/change/shift_run.h"
 #include "coordinator/claim/cluster_claims.h"
 #include "coordinator/fleet/server_owner.h"
+#include "coordinator/fleet/servers.h"
 #include "coordinator/journal/records.h"
 #include "coordinator/route/show.h"
 
@@ -62,6 +64,11 @@ void RouteDesk::Drain(const v1::RouteDrainRequest& request, const Caller& caller
   const absl::StatusOr<absl::Duration> idle =
       ReadDuration(request.has_idle(), request.idle(), none, none, most, "idle");
   if (!idle.ok()) return refuse(idle.status());
+  const std::string why = WhySessionsCannotBeDrained(*registry_.Find(caller.cluster), /*resource=*/"", /*node=*/"");
+  if (*idle > none && !why.empty()) {
+    return caller.stream->Close(RefusalError(
+        v1::RESULT_CODE_UNSAFE_SETUP, absl::StrCat("--idle would have no effect, because ", why, "; leave it out")));
+  }
   const absl::Duration usual = std::min(std::max({kUsualDeadline, *least, 2 * *idle}), most);
   const absl::StatusOr<absl::Duration> deadline =
       ReadDuration(request.has_deadline(), request.deadline(), usual, std::max(*least, *idle), most, "deadline");

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "common/clock.h"
 #include "common/description/label.h"
+#include "common/hints.h"
 #include "common/log.h"
 #include "common/proto_time.h"
 #include "common/result_codes.h"
@@ -41,7 +42,7 @@ bool WantsBack(const v1::FleetOperation& operation) {
 // What has paused by itself, as people are told of it: it has stopped, until one of them says what comes next.
 v1::FleetOperation AsStopped(v1::FleetOperation operation, absl::Time now) {
   operation.set_state(v1::OPERATION_STATE_ABORTED);
-  operation.set_reason(absl::StrCat(operation.paused_by(), "; 'jettyfleet rollout resume ", operation.id(),
+  operation.set_reason(absl::StrCat(operation.paused_by(), "; '", ResumeByIdCommand(operation.id()),
                                     "' retries the clusters on which the rollout was refused"));
   *operation.mutable_ended_at() = ToProto(now);
   return operation;
@@ -174,8 +175,8 @@ void WaveDesk::TakeBack(const v1::FleetOperation& ended) {
   const v1::FleetOperation back = TakingBack(ended, ended.id() + kBack, clock_.WallNow());
   if (back.parts().empty()) return;
   if (const absl::Status begun = Begin(back); !begun.ok()) {
-    LogError(absl::StrCat("rollout ", ended.id(), " could not be rolled back: ", begun.message(),
-                          "; run 'jettyfleet rollout rollback ", ended.id(), "'"));
+    LogError(absl::StrCat("rollout ", ended.id(), " could not be rolled back: ", begun.message(), "; run '",
+                          RollbackByIdCommand(ended.id()), "'"));
   }
 }
 
@@ -314,7 +315,7 @@ absl::Status WaveDesk::FindRunning(const std::string& id, FleetRun** run) {
   }
   const absl::StatusOr<v1::FleetOperation> known = store_.Find(id);
   if (!known.ok()) return known.status();
-  return absl::FailedPreconditionError(absl::StrCat(id, " has ended; see 'jettyfleet rollout show ", id, "'"));
+  return absl::FailedPreconditionError(absl::StrCat(id, " has ended; see '", ReportCommand(id), "'"));
 }
 
 absl::Status WaveDesk::Pause(const std::string& id, const std::string& who, const std::string& why) {
@@ -359,8 +360,7 @@ absl::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const s
                    "; start that rollout again instead");
   }
   if (!rollout.has_ended_at()) {
-    return refused(rollout.id(), " is running; abort it first with 'jettyfleet rollout abort ", rollout.id(),
-                   " --why REASON'");
+    return refused(rollout.id(), " is running; abort it first with 'jettyfleet abort ", rollout.id(), " --why REASON'");
   }
   if (const v1::RolloutSpec& release = rollout.spec().operation().rollout();
       release.cannot_go_back() && !request.force()) {

@@ -238,7 +238,7 @@ TEST(ResourceYamlTest, EveryContradictionNamesFileLineKeyAndReason) {
       {"affinity: none, store: jdbc", "affinity: cookie, store: memory",
        R"(f.yaml:22:49: key "resources[0].sessions.cache_null": cannot be true with 'store: memory', because Jetty would keep no sessions at all)"},
       {"affinity: none", "affinity: ip",
-       R"(f.yaml:22:26: key "resources[0].sessions.affinity": "ip" is not a valid value; use one of cookie, worker-name, none)"},
+       R"(f.yaml:22:26: key "resources[0].sessions.affinity": "ip" is not a valid value; use one of cookie, worker-name, other, none)"},
       {"affinity: none, ", "", R"(f.yaml:22:15: key "resources[0].sessions.affinity": is missing; add it)"},
       {"store: jdbc", "store: redis",
        R"("redis" is not a valid value; use one of memory, jdbc, file, other, application, none)"},

@@ -48,7 +48,8 @@ TEST(ReportHtmlTest, ItIsOneFileThatLoadsNothing) {
 TEST(ReportHtmlTest, ItsFiguresAreThoseOfTheReport) {
   const v1::OperationReport report = Report();
   const pugi::xml_document document = Parse(RenderReportHtml(report, kNow));
-  EXPECT_THAT(document.select_node("//p[contains(@class, 'verdict')]").node().text().get(), HasSubstr("FAILED: "));
+  EXPECT_THAT(document.select_node("//p[contains(@class, 'verdict')]").node().text().get(), HasSubstr("FAILED"));
+  EXPECT_EQ(document.select_node("//p[@class = 'reason']").node().text().get(), report.reason());
   std::string all;
   for (const pugi::xpath_node& row : document.select_nodes("//tr[th = 'total']/td")) {
     absl::StrAppend(&all, row.node().text().get(), " ");
@@ -67,8 +68,8 @@ TEST(ReportHtmlTest, WhatPeopleTypedStaysText) {
   report.add_remarks(typed);
   const pugi::xml_document document = Parse(RenderReportHtml(report, kNow));
   EXPECT_TRUE(document.select_nodes("//script | //@onload").empty());
-  EXPECT_EQ(document.select_node("//dt[. = 'why']/following-sibling::dd[1]").node().text().get(),
-            absl::StrReplaceAll(typed, {{"\x1b", "?"}}));
+  EXPECT_EQ(document.select_node("//dt[. = 'by']/following-sibling::dd[1]").node().text().get(),
+            absl::StrCat(report.spec().who(), ": ", absl::StrReplaceAll(typed, {{"\x1b", "?"}})));
 }
 
 TEST(ReportHtmlTest, WithoutSecondsAndNodesItSaysSo) {

@@ -46,7 +46,7 @@ v1::OperationReport RolledBackRollout() {
 TEST(ReportPartsTest, TextAndHtmlAnswerTheSameQuestions) {
   const v1::OperationReport report = RolledBackRollout();
   for (const std::string& shown :
-       {RenderReport(report, absl::UnixEpoch(), false), ReportBody(report, absl::UnixEpoch())}) {
+       {RenderReport(report, absl::UnixEpoch(), false), ReportBody(report, absl::UnixEpoch(), {}, {})}) {
     for (const char* const text :
          {"shop 2.0 on blue", "from 1.9 to 2.0", "2 of 3 nodes", "started with --despite-alerts",
           "ro-1-back has rolled back to the previous release", "node-03 was left out of service until the rollback",
@@ -57,8 +57,9 @@ TEST(ReportPartsTest, TextAndHtmlAnswerTheSameQuestions) {
     }
     EXPECT_THAT(shown, Not(HasSubstr("most at")));
   }
-  EXPECT_THAT(ReportBody(report, absl::UnixEpoch()), AllOf(HasSubstr("&lt;login&gt; failed"), HasSubstr("50 (25.0%)"),
-                                                           HasSubstr("4 (1.0%)"), HasSubstr("WORSE: more 4xx")));
+  EXPECT_THAT(ReportBody(report, absl::UnixEpoch(), {}, {}),
+              AllOf(HasSubstr("&lt;login&gt; failed"), HasSubstr("50 (25.0%)"), HasSubstr("4 (1.0%)"),
+                    HasSubstr(">WORSE<"), HasSubstr("class=\"reason\">a release failed")));
 }
 
 TEST(ReportPartsTest, ARollbackSaysWhereItGoesAndWhyItFailed) {
@@ -77,7 +78,7 @@ TEST(ReportPartsTest, SessionsAreNotCountedIfTheApplicationKeepsNone) {
   for (const bool keeps_none : {false, true}) {
     report.set_keeps_no_sessions(keeps_none);
     const absl::Time now = absl::UnixEpoch();
-    for (const std::string& shown : {RenderReport(report, now, false), ReportBody(report, now),
+    for (const std::string& shown : {RenderReport(report, now, false), ReportBody(report, now, {}, {}),
                                      RenderLive(report, now, false), RenderProgress({}, report, now)}) {
       EXPECT_NE(testing::Value(shown, ContainsRegex("REGRESSED|regressed")), keeps_none) << shown;
     }

@@ -76,24 +76,23 @@ TEST(TaskViewTest, TheCommandToRepeatDoesTheSameAsTheFirst) {
   v1::TaskSpec* const task = night.mutable_spec()->mutable_rollout()->mutable_task();
   task->set_name("reboot");
   task->set_reboot(v1::REBOOT_POLICY_ALWAYS);
-  EXPECT_THAT(TaskNotes(night), Contains(HasSubstr("--task reboot --reboot always --node node-02")));
+  EXPECT_THAT(TaskNotes(night), Contains(HasSubstr("--only-reboot --reboot always --node node-02")));
   task->mutable_by_hand()->set_seconds(600);
   EXPECT_THAT(TaskNotes(night), Contains(HasSubstr("repeat the 'node out' command")));
 }
 
 TEST(TaskViewTest, WhatIsLeftToDoHasItsCommand) {
-  EXPECT_THAT(
-      TaskNotes(Night()),
-      ElementsAre(HasSubstr("different versions of libfoo: 1.2 on node-01, 1.3 on node-02"),
-                  HasSubstr("not done: node-02, node-03; once the cause is fixed, run 'jettyfleet rollout start "
-                            "blue --task os-update --node node-02 --node node-03'")));
+  EXPECT_THAT(TaskNotes(Night()),
+              ElementsAre(HasSubstr("different versions of libfoo: 1.2 on node-01, 1.3 on node-02"),
+                          HasSubstr("not done: node-02, node-03; once the cause is fixed, run 'jettyfleet patch blue "
+                                    "--node node-02 --node node-03'")));
   v1::OperationReport night = Night();
   night.mutable_nodes(0)->mutable_maintenance()->set_rebooted(false);
   night.mutable_nodes(0)->mutable_maintenance()->set_reboot_due(v1::ANSWER_YES);
-  EXPECT_THAT(TaskNotes(night), Contains(HasSubstr("'jettyfleet rollout start blue --task reboot --node node-01'")));
+  EXPECT_THAT(TaskNotes(night), Contains(HasSubstr("'jettyfleet patch blue --only-reboot --node node-01'")));
   night.mutable_spec()->mutable_rollout()->mutable_task()->set_reboot(v1::REBOOT_POLICY_ALWAYS);
-  EXPECT_THAT(TaskNotes(night), AllOf(Contains(HasSubstr("--task os-update --reboot always --node node-02")),
-                                      Contains(HasSubstr("--task reboot --node node-01"))));
+  EXPECT_THAT(TaskNotes(night), AllOf(Contains(HasSubstr("patch blue --reboot always --node node-02")),
+                                      Contains(HasSubstr("--only-reboot --node node-01"))));
   night.mutable_nodes(1)->mutable_maintenance()->set_phase(v1::MaintenanceFact::PHASE_TASK);
   EXPECT_THAT(TaskNotes(night),
               Contains(HasSubstr("node-02 is still running os-update; it will return to service automatically")));

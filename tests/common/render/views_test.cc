@@ -64,8 +64,8 @@ TEST(StatusViewTest, HowToFollowWhatRuns) {
   v1::GetStatusResponse status;
   v1::ClusterStatus* const cluster = status.add_clusters();
   cluster->set_cluster("blue");
-  const std::pair<const char*, const char*> cases[] = {{"d-1", "jettyfleet drill watch d-1"},
-                                                       {"ro-1", "jettyfleet rollout watch ro-1"},
+  const std::pair<const char*, const char*> cases[] = {{"d-1", "jettyfleet watch d-1"},
+                                                       {"ro-1", "jettyfleet watch ro-1"},
                                                        {"a-1", "jettyfleet events blue --follow"},
                                                        {"rt-1", "jettyfleet events blue --follow"}};
   for (const auto& [id, command] : cases) {

@@ -950,7 +950,9 @@ TEST(ApplyRunTest, InstancesThatDoNotComeAreADeadlineThatNamesThem) {
   cluster.most_instances = 2;
   const absl::Status status = cluster.Run();
   EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
-  EXPECT_EQ(Message(status), "not ready: 2 of 3 instances of web started");
+  EXPECT_EQ(Message(status),
+            "not ready: 2 of 3 instances of web started; the description is stored. If the application only needs "
+            "longer to start, apply it again with --timeout 15m");
   EXPECT_FALSE(cluster.locked());
 }
 
@@ -993,7 +995,9 @@ TEST(ApplyRunTest, AnInstanceThatDoesNotAnswerIsNotReady) {
   http->set_status(503);
   const absl::Status status = cluster.Run();
   EXPECT_EQ(status.code(), absl::StatusCode::kInternal);
-  EXPECT_EQ(Message(status), "not ready: web on node-03: unit active, port bound, HTTP answered 503");
+  EXPECT_EQ(Message(status),
+            "not ready: web on node-03: unit active, port bound, HTTP answered 503; the description is stored. If the "
+            "application only needs longer to start, apply it again with --timeout 15m");
   EXPECT_THAT(cluster.ProgressInWords(), Not(Contains(StartsWith("DONE web on node-03"))));
   EXPECT_FALSE(cluster.locked());
 }

@@ -622,66 +622,108 @@ std::vector<Row> SessionRows() {
   using S = v1::SessionsDescription;
   return {
       {"sessions.declared", kNo, "has no 'sessions'", [](HealthyCluster& c) { c.described().clear_sessions(); }},
-      {"sessions.mode", kNo, "store jdbc", [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_store("jdbc"); }, {kTwo}},
-      {"sessions.mode", kNo, "cache null", [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_cache("null"); }, {kTwo}},
-      {"sessions.mode", kUnknown, "two stores", [](HealthyCluster& c) {
+      {"sessions.mode",
+       kNo,
+       "store jdbc",
+       [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_store("jdbc"); },
+       {kTwo}},
+      {"sessions.mode",
+       kNo,
+       "cache null",
+       [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_cache("null"); },
+       {kTwo}},
+      {"sessions.mode",
+       kUnknown,
+       "two stores",
+       [](HealthyCluster& c) {
          c.inspected(kTwo).mutable_sessions()->set_store("unknown");
          c.inspected(kTwo).mutable_sessions()->set_error("two stores");
-       }, {kTwo}},
-      {"sessions.mode", kYes, "keeps no sessions", [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_NONE); }},
-      {"sessions.mode", kYes, "Jetty keeps no sessions", [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION); }},
-      {"sessions.worker-names", kYes, "Jetty keeps no sessions", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"sessions.mode", kYes, "keeps no sessions",
+       [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_NONE); }},
+      {"sessions.mode", kYes, "Jetty keeps no sessions",
+       [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION); }},
+      {"sessions.worker-names", kYes, "Jetty keeps no sessions",
+       [](HealthyCluster& c) {
          c.inspected(kTwo).mutable_sessions()->set_worker_name("node-01");
          Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION);
        }},
-      {"sessions.worker-names", kNo, "the same on", [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_worker_name("node-01"); },
+      {"sessions.worker-names",
+       kNo,
+       "the same on",
+       [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->set_worker_name("node-01"); },
        {"node-01", kTwo}},
-      {"sessions.worker-names", kYes, "not needed", [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->clear_worker_name(); }},
-      {"sessions.worker-names", kNo, "node0", [](HealthyCluster& c) {
+      {"sessions.worker-names", kYes, "not needed",
+       [](HealthyCluster& c) { c.inspected(kTwo).mutable_sessions()->clear_worker_name(); }},
+      {"sessions.worker-names",
+       kNo,
+       "node0",
+       [](HealthyCluster& c) {
          c.inspected(kTwo).mutable_sessions()->clear_worker_name();
          Describe(c, S::AFFINITY_WORKER_NAME, S::STORE_MEMORY);
-       }, {kTwo}},
-      {"sessions.login-loop", kNo, "logins are lost", [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_MEMORY); }},
-      {"sessions.login-loop", kNo, "logins are lost", [](HealthyCluster& c) { c.described().clear_sessions(); }},
-      {"sessions.login-loop", kYes, "", [](HealthyCluster& c) { Describe(c, S::AFFINITY_WORKER_NAME, S::STORE_MEMORY); }},
-      {"sessions.login-loop", kYes, "Jetty keeps no sessions", [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION); }},
-      {"sessions.stale-copies", kNo, "locally cached sessions", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"sessions.login-loop", kNo, "logins are lost",
+       [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_MEMORY); }},
+      {"sessions.login-loop", v1::ANSWER_UNSPECIFIED, "the affinity is unknown",
+       [](HealthyCluster& c) { c.described().clear_sessions(); }},
+      {"sessions.login-loop", kYes, "",
+       [](HealthyCluster& c) { Describe(c, S::AFFINITY_WORKER_NAME, S::STORE_MEMORY); }},
+      {"sessions.login-loop", kYes, "Jetty keeps no sessions",
+       [](HealthyCluster& c) { Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION); }},
+      {"sessions.stale-copies", kNo, "locally cached sessions",
+       [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_NONE, S::STORE_JDBC);
          c.Store("jdbc", "default");
        }},
-      {"sessions.stale-copies", kYes, "", [](HealthyCluster& c) {
+      {"sessions.stale-copies", kYes, "",
+       [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_NONE, S::STORE_JDBC);
          c.Store("jdbc", "null");
        }},
-      {"sessions.stale-copies", kYes, "", [](HealthyCluster& c) {
+      {"sessions.stale-copies", kYes, "",
+       [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_COOKIE, S::STORE_JDBC);
          c.Store("jdbc", "default");
        }},
-      {"sessions.flushed", kNo, "not set", [](HealthyCluster& c) {
+      {"sessions.flushed", kNo, "not set",
+       [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_NONE, S::STORE_JDBC);
          c.Store("jdbc", "null");
        }},
-      {"sessions.file-store", kNo, "without affinity", [](HealthyCluster& c) {
+      {"sessions.file-store", kNo, "without affinity",
+       [](HealthyCluster& c) {
          Describe(c, S::AFFINITY_NONE, S::STORE_FILE);
          c.Store("file", "default");
        }},
       {"sessions.second-level", kNo, "memcached", [](HealthyCluster& c) { c.Store("memcached", "default"); }},
-      {"sessions.store-reachable", kNo, "refused", [](HealthyCluster& c) {
+      {"sessions.store-reachable",
+       kNo,
+       "refused",
+       [](HealthyCluster& c) {
          for (const auto& [node, look] : c.hosts) Store(c, node, node == kTwo ? kNo : kYes);
-       }, {kTwo}},
-      {"sessions.store-reachable", kNo, "refused", [](HealthyCluster& c) {
+       },
+       {kTwo}},
+      {"sessions.store-reachable",
+       kNo,
+       "refused",
+       [](HealthyCluster& c) {
          for (const auto& [node, look] : c.hosts) Store(c, node, node == kTwo ? kNo : kYes);
          Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION);
          c.described().mutable_sessions()->set_store_address("redis-01:6379");
-       }, {kTwo}},
+       },
+       {kTwo}},
       {"sessions.store-reachable", kUnknown, "store_address", [](HealthyCluster& c) { c.Store("redis", "default"); }},
       {"sessions.affinity", kNo, "1 lost", [](HealthyCluster& c) { c.traffic[0].sessions[1].lost = 1; }},
       {"sessions.affinity", kNo, "1 on another node", [](HealthyCluster& c) { c.traffic[0].sessions[1].moved = 1; }},
-      {"sessions.affinity", kYes, "whichever node", [](HealthyCluster& c) {
+      {"sessions.affinity", kYes, "whichever node",
+       [](HealthyCluster& c) {
          c.traffic[0].sessions[1].moved = 1;
          Describe(c, S::AFFINITY_NONE, S::STORE_JDBC);
        }},
-      {"sessions.affinity", kNo, "1 lost", [](HealthyCluster& c) {
+      {"sessions.affinity", kNo, "1 lost",
+       [](HealthyCluster& c) {
          c.traffic[0].sessions[1].lost = 1;
          Describe(c, S::AFFINITY_NONE, S::STORE_APPLICATION);
        }},
@@ -842,9 +884,9 @@ TEST(Checks, NoRolloutIsRecommendedForAFileThatTheApplicationMayHaveWritten) {
     }
     return v1::Finding();
   };
-  EXPECT_THAT(finding_with("lib/shop.jar").remedy(), HasSubstr("rollout start"));
+  EXPECT_THAT(finding_with("lib/shop.jar").remedy(), HasSubstr("jettyfleet deploy"));
   EXPECT_THAT(finding_with("data/orders.db").remedy(),
-              testing::AllOf(HasSubstr("/opt/shop/data/orders.db"), testing::Not(HasSubstr("rollout start"))));
+              testing::AllOf(HasSubstr("/opt/shop/data/orders.db"), testing::Not(HasSubstr("jettyfleet deploy"))));
   EXPECT_EQ(finding_with("logs/shop.txt").passed(), kYes);
   EXPECT_EQ(finding_with("cache/index").passed(), kYes);
 }
@@ -858,7 +900,8 @@ TEST(Checks, WhereAnInstanceFailsAReplacedArchiveIsNamedFirst) {
   for (const v1::Finding& finding : JudgeChecks(cluster.Input())) {
     if (finding.id() == "http.answers") {
       EXPECT_THAT(finding.remedy(), HasSubstr("has replaced app 2"));
-      EXPECT_THAT(finding.remedy(), HasSubstr("even if it was a hotfix, put app 2 back: jettyfleet rollout start --archive app:2 --why"));
+      EXPECT_THAT(finding.remedy(),
+                  HasSubstr("even if it was a hotfix, put app 2 back: jettyfleet deploy app:2 blue --why"));
     }
   }
 }

@@ -43,11 +43,10 @@ TEST_F(ClusterClaimsTest, EachClusterHasOneHolderUntilItLetsGo) {
 TEST_F(ClusterClaimsTest, ARefusalNamesTheHolderAndTheCommandsForIt) {
   const std::pair<const char*, const char*> cases[] = {
       {"d-1",
-       "cluster blue is in use by drill d-1 (operator alice); follow it with 'jettyfleet drill watch d-1' or abort it "
+       "cluster blue is in use by drill d-1 (operator alice); follow it with 'jettyfleet watch d-1' or abort it "
        "with 'jettyfleet abort d-1 --why REASON'"},
       {"ro-1-back",
-       "cluster blue is in use by rollout ro-1-back (operator alice); follow it with 'jettyfleet rollout watch "
-       "ro-1-back' or abort it with 'jettyfleet abort ro-1-back --why REASON'"},
+       "cluster blue is in use by rollout ro-1-back (operator alice); follow it with 'jettyfleet watch ro-1-back'"},
       {"a-1",
        "cluster blue is in use by apply a-1 (operator alice); follow it with 'jettyfleet events blue --follow' or "
        "abort it with 'jettyfleet abort a-1 --why REASON'"},

@@ -77,12 +77,14 @@ TEST(VisitNoticesTest, ARolloutThatRestsWaitsForAPerson) {
   Operation operation;
   operation.id = "ro-1";
   operation.cluster = "blue";
+  operation.spec.set_cluster("blue");
+  operation.spec.mutable_rollout()->set_version("2");
   operation.paused_by = "the rollout: its canaries serve";
   const std::vector<v1::Notice> news = visits.News(operation, DescribedCluster(), kAsked);
   ASSERT_THAT(news, SizeIs(1));
   EXPECT_EQ(news[0].kind(), "rollout-paused");
   EXPECT_EQ(news[0].severity(), "warning");
-  EXPECT_THAT(news[0].text(), HasSubstr("'jettyfleet rollout resume ro-1'"));
+  EXPECT_THAT(news[0].text(), HasSubstr("'jettyfleet deploy --continue blue --version 2'"));
   EXPECT_THAT(visits.News(operation, DescribedCluster(), kAsked), IsEmpty()) << "once";
   operation.paused_by.clear();
   EXPECT_THAT(visits.News(operation, DescribedCluster(), kAsked), IsEmpty());

@@ -138,7 +138,7 @@ TEST_F(PageDeskTest, AnInvitationIsGoodForOneSession) {
 
 TEST_F(PageDeskTest, WhatOneMayNotLookAtIsShownNowhere) {
   const std::string mine = SignIn();
-  EXPECT_THAT(Ask("/", mine).body, HasSubstr("/cluster/blue"));
+  EXPECT_THAT(Ask("/", mine).body, HasSubstr("Cluster blue"));
   EXPECT_EQ(Ask("/cluster/blue", mine).status, 200u);
   hidden_ = true;
   for (const char* const target : {"/", "/cluster/blue", "/operations", "/schedules", "/journal"}) {

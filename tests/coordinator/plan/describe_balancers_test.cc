@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "common/description/description_yaml.h"
+#include "coordinator/plan/describe_sessions.h"
 #include "tests/coordinator/plan/handmade_cluster.h"
 
 namespace jettyfleet {
@@ -68,6 +69,36 @@ TEST_F(DescribeBalancersTest, TheBackendOfOtherHostsIsLeftAlone) {
   EXPECT_EQ(result.description.load_balancers_size(), 0);
   EXPECT_THAT(result.remarks, Contains(HasSubstr("would stop without a drain")));
   EXPECT_THAT(result.remarks, Contains(HasSubstr("no traffic.url was found")));
+}
+
+TEST_F(DescribeBalancersTest, SessionsAreDescribedOnlyAsFarAsTheyAreKnown) {
+  using Sessions = v1::SessionsDescription;
+  const auto described = [this](const std::string& store, v1::Answer starts_sessions) {
+    DescribeResult result = Completed();
+    result.inspected["jetty9"].mutable_sessions()->set_store(store);
+    DescribeSessions(starts_sessions, &result);
+    return result.description.resources(0);
+  };
+  EXPECT_FALSE(described("memory", v1::ANSWER_YES).has_sessions()) << "it cannot work without affinity";
+  EXPECT_EQ(described("memory", v1::ANSWER_NO).sessions().store(), Sessions::STORE_NONE);
+  EXPECT_FALSE(described("memory", v1::ANSWER_UNSPECIFIED).has_sessions());
+  backend_->set_has_affinity(true);
+  EXPECT_EQ(described("memory", v1::ANSWER_YES).sessions().affinity(), Sessions::AFFINITY_OTHER);
+  EXPECT_FALSE(described("unknown", v1::ANSWER_YES).has_sessions());
+  backend_->set_affinity_cookie("SERVER");
+  const Sessions sessions = described("jdbc", v1::ANSWER_YES).sessions();
+  EXPECT_EQ(sessions.affinity(), Sessions::AFFINITY_COOKIE);
+  EXPECT_EQ(sessions.cookie(), "SERVER");
+  EXPECT_EQ(sessions.store(), Sessions::STORE_JDBC);
+}
+
+TEST_F(DescribeBalancersTest, AUrlThatCannotBeTriedIsNamedAndStillImprovesTheGuess) {
+  backend_->clear_check_path();
+  backend_->mutable_listeners(0)->set_backend_path("/shop/");
+  DescribeResult result = Completed("https://shop.example/");
+  AdoptAnsweringUrl({"certificate verify failed"}, &result);
+  EXPECT_EQ(result.description.resources(0).health().path(), "/shop/");
+  EXPECT_THAT(result.remarks, Contains(HasSubstr("does not work yet (certificate verify failed); a private CA")));
 }
 
 TEST_F(DescribeBalancersTest, ANodeWithoutAServerIsNamed) {

@@ -77,20 +77,20 @@ TEST_F(ReleaseStatusTest, TwoReleasesAfterAnAbortAreUnfinished) {
   rollout_.end->set_state(v1::OPERATION_STATE_ABORTED);
   Record(rollout_);
   EXPECT_EQ(State(), v1::ReleaseStatus::STATE_UNFINISHED);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout rollback d-1");
+  EXPECT_EQ(NextCommand(), "jettyfleet rollback c");
   EXPECT_EQ(*ChooseDeploymentToRollBack(operations_), "d-1");
 }
 
 TEST_F(ReleaseStatusTest, AReleaseThatCannotGoBackIsCorrectedInstead) {
   rollout_.spec.mutable_rollout()->set_cannot_go_back(true);
   Record(rollout_);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout start c --archive app:VERSION");
+  EXPECT_EQ(NextCommand(), "jettyfleet deploy FILE c");
 }
 
 TEST_F(ReleaseStatusTest, ANodeThatIsOutWithTheReleaseHasToComeBackFirst) {
   Record(rollout_);
   view_.hosts_out["node-03"].set_phase(v1::MaintenanceFact::PHASE_TASK);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout rollback d-1");
+  EXPECT_EQ(NextCommand(), "jettyfleet rollback c");
   view_.hosts_out["node-01"].set_phase(v1::MaintenanceFact::PHASE_TASK);
   EXPECT_EQ(NextCommand(), "jettyfleet node back node-01 --cluster c");
 }
@@ -99,19 +99,19 @@ TEST_F(ReleaseStatusTest, UnexplainedErrorsOfClientsAreNoReasonToContinue) {
   Record(rollout_);
   view_.deployments.back().set_has_failed(false);
   view_.deployments.back().set_can_resume(true);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout resume d-1");
+  EXPECT_EQ(NextCommand(), "jettyfleet deploy --continue c");
   rollout_.end->set_code(v1::RESULT_CODE_UNEXPLAINED_ERRORS);
   Record(rollout_);
   view_.deployments.back().set_has_failed(false);
   view_.deployments.back().set_can_resume(true);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout rollback d-1");
+  EXPECT_EQ(NextCommand(), "jettyfleet rollback c");
 }
 
 TEST_F(ReleaseStatusTest, AFailedRollbackIsRepeated) {
   Record(rollout_);
   Record(RollbackEndedAs(v1::OPERATION_STATE_FAILED));
   EXPECT_EQ(State(), v1::ReleaseStatus::STATE_UNFINISHED);
-  EXPECT_EQ(NextCommand(), "jettyfleet rollout rollback d-1");
+  EXPECT_EQ(NextCommand(), "jettyfleet rollback c");
   EXPECT_EQ(*ChooseDeploymentToRollBack(operations_), "d-1");
 }
 
@@ -142,7 +142,7 @@ TEST_F(ReleaseStatusTest, TheCommandsOfAFailedRolloutAreRefusedOnceItIsReplaced)
   later.mutable_ended_at()->set_seconds(later.ended_at().seconds() + 60);
   view_.deployments.push_back(later);
   EXPECT_THAT(CheckMayResume(rollout_, view_.deployments).ToString(), HasSubstr("d-2 has changed"));
-  EXPECT_THAT(CheckIsNotReplaced(rollout_, view_.deployments).ToString(), HasSubstr("rollout rollback d-2"));
+  EXPECT_THAT(CheckIsNotReplaced(rollout_, view_.deployments).ToString(), HasSubstr("rollback --id d-2"));
 }
 
 TEST_F(ReleaseStatusTest, RollingBackTwiceGoesBackTwoGoodDeployments) {

@@ -91,8 +91,9 @@ TEST(Spec, WhoTakesOthersAlongIsGivenTimeForThem) {
   const v1::DrillSpec evict = filled(v1::SCENARIO_EVICT);
   const v1::DrillSpec standby = filled(v1::SCENARIO_STANDBY);
   EXPECT_EQ(FromProto(standby.step_deadline()), FromProto(evict.step_deadline()) + absl::Seconds(20));
-  // Two steps of 20 s more, rounded up to half a minute.
-  EXPECT_EQ(FromProto(standby.lease()), FromProto(evict.lease()) + absl::Minutes(1));
+  // A lease is rounded up to half a minute.
+  EXPECT_EQ(FromProto(evict.lease()), absl::Minutes(3));
+  EXPECT_EQ(FromProto(standby.lease()), absl::Seconds(210));
   for (int i = 0; i < 300; ++i) description.add_resources()->set_name(absl::StrCat("app", i));
   const v1::DrillSpec many = filled(v1::SCENARIO_STANDBY);
   EXPECT_TRUE(CheckSpec(description, many).ok()) << CheckSpec(description, many);

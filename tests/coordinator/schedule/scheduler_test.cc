@@ -417,7 +417,7 @@ TEST_F(SchedulerTest, ADrillLeavesRoomForAKnownSlowStart) {
   const std::optional<v1::DrillSpec> drill = StepAt(opening_);
   ASSERT_TRUE(drill.has_value());
   EXPECT_EQ(FromProto(drill->step_deadline()), absl::Minutes(3));
-  EXPECT_EQ(FromProto(drill->lease()), absl::Seconds(390));
+  EXPECT_EQ(FromProto(drill->lease()), absl::Minutes(7));
 }
 
 TEST_F(SchedulerTest, AWindowThatIsTooShortIsNotBlamedOnARecentStart) {

@@ -438,11 +438,12 @@ TEST_F(RolloutDeskTest, WhatPausedAtAFailureGoesOnOnce) {
   OnCore([&] {
     std::string id;
     const absl::Status again = rollouts_.GoOn(request, "operator bob", &id);
-    EXPECT_EQ(again.message(), "rollout d-1 continued as d-1-part2; use 'jettyfleet rollout resume d-1-part2'");
+    EXPECT_THAT(std::string(again.message()),
+                testing::HasSubstr("continued as d-1-part2; use 'jettyfleet deploy --continue "));
     v1::RollbackRolloutRequest back;
     back.set_operation_id("d-1");
     EXPECT_EQ(Rollback(back, "operator bob", &id).message(),
-              "rollout d-1 continued as d-1-part2; use 'jettyfleet rollout rollback d-1-part2'");
+              "rollout d-1 continued as d-1-part2; use 'jettyfleet rollback --id d-1-part2'");
   });
 }
 

@@ -49,16 +49,16 @@ TEST(JudgeCluster, NoRollbackIsAdvisedForANodeWhoseRolloutIsToBeResumed) {
   ClusterView view = DescribedCluster();
   AddDeployment(&view);
   view.nodes.at("node-02").report.mutable_units(0)->set_active_state("failed");
-  EXPECT_NE(Text(JudgeCluster(view, kAsked)).find("rollout rollback ro-1"), std::string::npos);
+  EXPECT_NE(Text(JudgeCluster(view, kAsked)).find("jettyfleet rollback blue"), std::string::npos);
 
   v1::QuarantinedNode& quarantine = view.quarantined.emplace_back();
   quarantine.set_node("node-02");
   quarantine.set_resource("jetty");
   quarantine.set_has_new_release(true);
-  quarantine.set_next_command("jettyfleet rollout resume ro-1");
+  quarantine.set_next_command("jettyfleet deploy --continue blue");
   const std::string text = Text(JudgeCluster(view, kAsked));
   EXPECT_NE(text.find("no jetty on node-02"), std::string::npos) << text;
-  EXPECT_EQ(text.find("rollout rollback"), std::string::npos) << text;
+  EXPECT_EQ(text.find("jettyfleet rollback"), std::string::npos) << text;
 }
 
 struct Case {
@@ -174,7 +174,7 @@ INSTANTIATE_TEST_SUITE_P(
                  failure->set_operation("start");
                });
              },
-             v1::ANSWER_NO, "roll back to the previous release: jettyfleet rollout rollback ro-1"}),
+             v1::ANSWER_NO, "roll back to the previous release: jettyfleet rollback blue"}),
     [](const auto& info) { return info.param.name; });
 
 }  // namespace

@@ -3,10 +3,12 @@ import calendar
 import contextlib
 import json
 import subprocess
+import tempfile
 import threading
 import time
 
-from follow import SERVER_STATES, States
+from clients import OTHERS
+from follow import SERVER_STATES, Follower, States
 from harness import REPOSITORY, check
 from labkit import wars
 from pacemaker import idle
@@ -66,6 +68,27 @@ def _page(lab):
         lab.write("ops-01", CONF, before)
         lab.must("ops-01", "systemctl", "restart", "jettyfleet-coordinator")
         lab.wait_until("the coordinator to be back", lambda: lab.jettyfleet("status").code == 0, 30)
+
+
+def test_full_the_first_screen_of_a_deployment_that_real_errors_have_stopped(lab):
+    version = f"6.{time.time_ns() // 1_000_000}"
+    for name, one_in in ((f"{version}.1", 0), (f"{version}.2", 3)):
+        lab.put("ops-01", f"/root/counter-{name}.war", wars.with_errors(name, one_in))
+    lab.must("ops-01", "jettyfleet", "deploy", f"/root/counter-{version}.1.war", "--bake", "1s", timeout=600)
+    with _page(lab), Follower(lab, "ops-01", "python3", "-c", OTHERS):
+        deployed = lab.jettyfleet("deploy", f"/root/counter-{version}.2.war", "--canary", "node-02", timeout=600)
+        print(deployed.out, flush=True)
+        check(deployed.code == 1 and "rolled back: " in deployed.out, str(deployed))
+        failed = lab.json("rollout", "list")["operations"][-2]["id"]
+    with _page(lab):
+        picture = f"{tempfile.gettempdir()}/jettyfleet-first-screen.png"
+        shown = json.loads(subprocess.check_output(
+            ["ip", "netns", "exec", lab.namespace("ops-01"), REPOSITORY / "tests/page/first_screen.py",
+             lab.jettyfleet("ui").out.strip(), f"{PAGE}/operation/{failed}", picture], timeout=120))
+    print(f"the picture is {picture}", flush=True)
+    check(len(shown["reasons"]) == 1 and "node-02" in shown["reasons"][0] and "5xx" in shown["reasons"][0], str(shown))
+    check(shown["errorBars"] > 0 and any(f"{version}.1" in entry for entry in shown["entries"]), str(shown))
+    check(shown["commands"] == [f"jettyfleet deploy FILE {lab.name}"], str(shown))
 
 
 def test_full_a_browser_follows_a_drill_the_coordinators_absence_and_its_own_denial(lab):

@@ -242,7 +242,7 @@ def test_full_what_paused_at_a_failure_goes_on_and_back(lab):
     lab.do("crash", node)
     report = lab.wait_for_end(rollout, 400)
     check(report["state"] == FAILED, str(report))
-    check(any(f"rollout resume {rollout}' continues with" in remark for remark in report["remarks"]), str(report["remarks"]))
+    check(any("'jettyfleet deploy --continue " in remark for remark in report["remarks"]), str(report["remarks"]))
     lab.wait_until("the node to be back", lambda: lab.run(node, "true").code == 0, 90)
     lab.assert_whole(120)
     resumed = lab.jettyfleet("rollout", "resume", rollout, "--why", "lab test")

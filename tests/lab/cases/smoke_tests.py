@@ -72,7 +72,7 @@ def test_full_a_node_stays_in_quarantine_until_a_fix_is_rolled_out(lab):
         time.sleep(70)
         check(_quarantined(lab) == [node], str(lab.jettyfleet("status")))
         drill = lab.jettyfleet("drill", "start", "--scenario", "evict", "--gate-deadline", "3s", "--why", "lab test")
-        check(drill.code == 4 and "rollout rollback" in " ".join(drill.out.split()), str(drill))
+        check(drill.code == 4 and "jettyfleet rollback" in " ".join(drill.out.split()), str(drill))
         back = lab.jettyfleet("node", "back", node)
         check(back.code == 1 and "returned 403" in back.err, str(back))
         _, report = _roll_out(lab, _release(lab, wars.refuses_uploads), state=FAILED)

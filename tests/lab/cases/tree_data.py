@@ -66,7 +66,7 @@ def _check_refusal(lab, release):
     check(refused.code == 4 and DATABASE in refused.out, str(refused))
     check(on_nodes(lab, "systemctl show -P InvocationID real") == started, "an instance was restarted")
     advice = lab.jettyfleet("check", "--only", "identity.archives")
-    check(DATABASE in advice.out and "rollout start" not in " ".join(advice.out.split()), str(advice))
+    check(DATABASE in advice.out and "jettyfleet deploy" not in " ".join(advice.out.split()), str(advice))
     return next(line[line.index("mkdir "):] for line in lines if "mkdir " in line)
 
 

@@ -100,7 +100,7 @@ def test_full_a_paused_rollout_is_resumed(lab):
     before = same_everywhere(lab)
     rollout = _pause_after_the_canary(lab)
     check(_plugin(lab) == "OK", "a planned pause raises an alarm")
-    _follow_status(lab, "paused:", "rollout resume")
+    _follow_status(lab, "paused:", "deploy --continue")
     _ends(lab, rollout, PASSED)
     check(_is_healthy_on_one_release(lab) != before, "nothing was deployed")
 
@@ -111,7 +111,7 @@ def test_full_an_aborted_rollout_is_rolled_back(lab):
     lab.jettyfleet("rollout", "abort", rollout, "--why", "lab test")
     _ends(lab, rollout, ABORTED)
     check(_plugin(lab) == "WARNING", "two releases raise no warning")
-    _follow_status(lab, "unfinished:", "rollout rollback")
+    _follow_status(lab, "unfinished:", "rollback")
     check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
     again = lab.jettyfleet("rollout", "rollback", "--why", "lab test")
     check(again.code != 0 and same_everywhere(lab) == before, str(again))
@@ -133,7 +133,7 @@ def test_full_a_release_that_has_failed_its_test_stays_out_and_is_rolled_back(la
         _set_server(lab, node, "state ready")
         lab.wait_until("the server to be taken out again", lambda: not _is_in_rotation(lab, node), 10)
         _set_server(lab, node, "weight 100%")
-        _follow_status(lab, "paused:", "rollout rollback")
+        _follow_status(lab, "paused:", "rollback")
         resumed = lab.jettyfleet("rollout", "resume", rollout)
         check(resumed.code != 0 and "cannot be resumed" in resumed.err, str(resumed))
         check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
@@ -148,7 +148,7 @@ def test_full_a_release_that_has_failed_with_clients_needs_more_than_a_test(lab)
     check(_causes(lab) == {node: "FAILED_RELEASE"}, str(lab.jettyfleet("status")))
     back = lab.jettyfleet("node", "back", node)
     check(back.code != 0 and "--force" in back.err and not _is_in_rotation(lab, node), str(back))
-    _follow_status(lab, "unfinished:", "rollout rollback")
+    _follow_status(lab, "unfinished:", "rollback")
     check(_is_healthy_on_one_release(lab) == before, "the release was not rolled back")
 
 
@@ -182,7 +182,7 @@ def test_full_a_rollback_to_a_release_that_no_longer_starts_stops_at_its_first_n
         with Visitors(lab) as visitors:
             rollback = lab.jettyfleet("rollback", "--why", "lab test", timeout=400)
             check(rollback.code == 1 and list(_causes(lab).values()) == ["FAILED_TEST"], str(rollback))
-            _follow_status(lab, "gets no traffic", "rollout start")
+            _follow_status(lab, "gets no traffic", "deploy")
             check(_is_healthy_on_one_release(lab) == current, "the node did not get the release of its peers")
             visitors.check_that_nobody_felt_it()
     finally:
@@ -257,7 +257,7 @@ def test_full_a_virtual_ip_stays_away_from_a_node_in_quarantine(lab):
             idle(lab)
             check(holders() and node not in holders(), f"the address is on {holders()}")
             pcs(lab, "constraint", "delete", "vip-prefers")
-            _follow_status(lab, "unfinished:", "rollout rollback")
+            _follow_status(lab, "unfinished:", "rollback")
             _is_healthy_on_one_release(lab)
     finally:
         lab.run(lab.dc(), "pcs", "resource", "delete", "vip")

@@ -81,6 +81,12 @@ def with_manifest(version: str) -> bytes:
                  "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
 
 
+def with_health_page(version: str, name: str) -> bytes:
+    """Returns the counter, whose only health page has that name."""
+    return _war({"index.jsp": _COUNTER_JSP.format(before="", version=version), name: _HEALTH_JSP,
+                 "WEB-INF/web.xml": _WEB_XML.format(servlet="")})
+
+
 def fails_in_long_sessions(version):
     """The counter, which answers 500 in sessions that are older than 4 s. No health check or smoke test has one."""
     before = "if (System.currentTimeMillis() - session.getCreationTime() > 4000) { response.sendError(500); return; }\n"

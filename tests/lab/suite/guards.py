@@ -33,6 +33,7 @@ GUARDS = {
     "drivers": "agent/driver agent/sockets deploy/balancers coordinator/fleet common/render",
     "dying": RELEASES,
     "enterprise": f"{PACKAGES} agent/act/maintain",
+    "everyday": f"{ENGINE} client common/render",
     "faults": f"{ENGINE} {LEASES}",
     "first_cluster": f"{PACKAGES} docs/cluster.md",
     "first_day": f"{PACKAGES} {RELEASES} {APPLY} client agent/inspect/balancer docs/start.md",

@@ -118,6 +118,12 @@ def returns_slowly(site: Site) -> None:
 
 
 @trait()
+def closes_sessions_when_down(site: Site) -> None:
+    """Maintenance would cut open requests, so a drain has to wait for them before."""
+    site.balancer.server_defaults += " on-marked-down shutdown-sessions"
+
+
+@trait()
 def slow_checks(site: Site) -> None:
     """HAProxy's own times: every 2 s, and three in a row."""
     site.balancer.server_defaults = site.balancer.server_defaults.replace(

@@ -117,8 +117,8 @@ TEST(Continuation, TheReportSaysHow) {
   records.pop_back();
   const Operation ending = OperationFrom(records, Noon());
   EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED),
-              HasSubstr("'jettyfleet rollout resume d-1' continues with node-02, node-03"));
-  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("rollout rollback d-1"));
+              HasSubstr("'jettyfleet deploy --continue c --version 2' continues with node-02, node-03"));
+  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("rollback --id d-1"));
   EXPECT_EQ(NextStepText(ending, v1::OPERATION_STATE_PASSED), "");
   SpecOf(&records)->set_cannot_go_back(true);
   EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
@@ -135,11 +135,11 @@ TEST(Continuation, TheReportOfAFailureNamesTheRollback) {
   records.pop_back();
   SpecOf(&records)->set_on_failure(v1::ON_FAILURE_ROLLBACK);
   const Operation ending = OperationFrom(records, Noon());
-  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("'jettyfleet rollout watch d-1-back'"));
+  EXPECT_THAT(NextStepText(ending, v1::OPERATION_STATE_FAILED), HasSubstr("'jettyfleet watch d-1-back'"));
   EXPECT_EQ(NextStepText(ending, v1::OPERATION_STATE_ABORTED), "");
   SpecOf(&records)->set_on_failure(v1::ON_FAILURE_STOP);
   EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED),
-              HasSubstr("'jettyfleet rollout rollback d-1' restores"));
+              HasSubstr("'jettyfleet rollback --id d-1' restores"));
   SpecOf(&records)->set_cannot_go_back(true);
   EXPECT_EQ(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED), "");
 }

@@ -78,13 +78,29 @@ std::vector<DecideCase> CasesInARollout() {
 
 INSTANTIATE_TEST_SUITE_P(BakeInARollout, Decides, testing::ValuesIn(CasesInARollout()), CaseName);
 
+v1::JournalRecord TaskBegun() {
+  v1::Action action;
+  action.mutable_maintain_node();
+  return Issued("d1/node-01/task/1.1", "node-01", "node-01", action, /*undo=*/false, Noon());
+}
+
+TEST(BakeTest, ANodeWithNothingToPatchIsNotWatched) {
+  Records records = AllPlanned(PlanWithReboot());
+  records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->mutable_bake()->set_seconds(60);
+  v1::JournalRecord ended;
+  ended.mutable_node_ended()->mutable_report()->set_node("node-01");
+  records = With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
+  EXPECT_EQ(Decided(records, absl::Seconds(20), [](Situation*) {}), "enter node-03 GATE\n");
+}
+
 // As one that somebody had put in standby.
 TEST(BakeTest, ANodeThatHadNoInstanceOwesNoAnswers) {
   Records records = AllPlanned(PlanWithReboot());
   records[0].mutable_operation_began()->mutable_spec()->mutable_rollout()->mutable_bake()->set_seconds(60);
   v1::JournalRecord ended;
   ended.mutable_node_ended()->mutable_report()->set_node("node-01");
-  records = With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
+  records = With(records, {Entered("node-01", v1::NODE_STEP_GATE), TaskBegun(),
+                           EndedWith("d1/node-01/task/1.1", v1::ActionResult::OUTCOME_DONE), ended});
   const auto silent = [](Situation* situation) {
     situation->nodes["node-01"].report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
     Crash(situation->nodes["node-01"].report.mutable_units(0));
@@ -108,7 +124,8 @@ Records PatchedWithShop() {
   v1::NodeReport* const report = ended.mutable_node_ended()->mutable_report();
   report->set_node("node-01");
   report->add_applications()->set_resource(kShop);
-  return With(records, {Entered("node-01", v1::NODE_STEP_GATE), ended});
+  return With(records, {Entered("node-01", v1::NODE_STEP_GATE), TaskBegun(),
+                        EndedWith("d1/node-01/task/1.1", v1::ActionResult::OUTCOME_DONE), ended});
 }
 
 TEST(BakeTest, APatchNightWatchesTheHealthOfEveryApplication) {

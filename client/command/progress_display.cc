@@ -1,4 +1,4 @@
-#include "client/deploy/deploy_display.h"
+#include "client/command/progress_display.h"
 
 #include <algorithm>
 #include <string>
@@ -27,10 +27,10 @@ bool HasPausedAfterCanaries(const v1::OperationReport& report) {
 
 }  // namespace
 
-bool DeployDisplay::Show(const v1::OperationReport& before, const v1::OperationReport& report) {
+bool ProgressDisplay::Show(const v1::OperationReport& before, const v1::OperationReport& report) {
   const Console& console = session_.console();
   const absl::Time now = absl::Now();
-  const bool goes_on = !HasPausedAfterCanaries(report);
+  const bool goes_on = at_canary_pause_ == AtCanaryPause::kGoesOn || !HasPausedAfterCanaries(report);
   if (session_.json()) {
     console.out << ToJsonLine(report) << std::flush;
     return goes_on;
