@@ -20,6 +20,10 @@ struct Command {
   std::size_t output_limit_bytes = 4 << 20;
   // If this is set, stderr goes to stdout, and the beginning of too much output is dropped, which is no error.
   bool keep_tail = false;
+  // The command starts a unit that writes to these files. They exist while it runs, and what they hold is added to
+  // `out` and `err`. Each may be empty.
+  std::string unit_out_path;
+  std::string unit_err_path;
 };
 
 struct CommandResult {

@@ -2,7 +2,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -16,6 +15,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "agent/unit_output.h"
 #include "common/log.h"
 #include "common/run_command.h"
 #include "common/unique_fd.h"
@@ -27,6 +27,7 @@ namespace {
 constexpr absl::Duration kKillGrace = absl::Seconds(1);
 
 constexpr int kDrainTurns = 64;
+constexpr absl::Duration kTrimInterval = absl::Milliseconds(50);
 
 // What comes through one pipe from a child. Owned by whoever started it; loop thread only.
 class ChildOutput {
@@ -36,8 +37,6 @@ class ChildOutput {
     limit_bytes_ = command.output_limit_bytes;
     keep_tail_ = command.keep_tail;
     if (const int error = OpenPipe(&fd_, write_end); error != 0) return error;
-    // The pipe may be passed on to a script of another user, which opens it again if it writes to /dev/stderr.
-    if (keep_tail_ && fchmod(write_end->get(), S_IRUSR | S_IWUSR | S_IWGRP | S_IWOTH) != 0) return errno;
     return std::max(0, -sd_event_add_io(event, source_.place(), fd_.get(), EPOLLIN, &ChildOutput::OnReadable, this));
   }
 
@@ -108,6 +107,7 @@ class Child {
     return 0;
   }
   void OnDeadline();
+  void KeepUnitOutputSmall();
   void OnExit();
   void Report(absl::Status status);
   absl::Status Overflow() const;
@@ -122,6 +122,9 @@ class Child {
   EventSource exit_source_;
   ChildOutput out_;
   ChildOutput err_;
+  UnitOutput unit_out_;
+  UnitOutput unit_err_;
+  std::unique_ptr<Timer> trim_timer_;
   bool killed_ = false;
   std::unique_ptr<Timer> timer_;
 };
@@ -159,6 +162,7 @@ void Child::Begin() {
   const std::string problem = Start();
   if (problem.empty()) {
     timer_ = loop_.After(command_.timeout, [this] { OnDeadline(); });
+    if (!command_.unit_out_path.empty() || !command_.unit_err_path.empty()) KeepUnitOutputSmall();
     return;
   }
   const std::string name = command_.argv.empty() ? "(no program)" : command_.argv[0];
@@ -175,6 +179,12 @@ std::string Child::Start() {
   if (command_.argv.empty()) return "its argv is empty";
   const std::string program = FindProgram(command_.argv[0]);
   if (program.empty()) return "no such program in /usr/sbin, /usr/bin, /sbin, /bin; install its package";
+  absl::Status created;
+  if (!command_.unit_out_path.empty())
+    created.Update(unit_out_.Create(command_.unit_out_path, command_.output_limit_bytes));
+  if (!command_.unit_err_path.empty())
+    created.Update(unit_err_.Create(command_.unit_err_path, command_.output_limit_bytes));
+  if (!created.ok()) return std::string(created.message());
   UniqueFd out_end;
   UniqueFd err_end;
   int error = out_.Open(loop_.event(), command_, &out_end);
@@ -192,6 +202,12 @@ std::string Child::Start() {
   error = -sd_event_add_io(loop_.event(), exit_source_.place(), pidfd_.get(), EPOLLIN, &Child::OnExitEvent, this);
   if (error > 0) return absl::StrCat("sd_event_add_io: ", std::strerror(error));
   return "";
+}
+
+void Child::KeepUnitOutputSmall() {
+  unit_out_.Trim();
+  unit_err_.Trim();
+  trim_timer_ = loop_.After(kTrimInterval, [this] { KeepUnitOutputSmall(); });
 }
 
 void Child::OnDeadline() {
@@ -231,8 +247,8 @@ void Child::Report(absl::Status status) {
   err_.Drain();
   if (status.ok()) status = Overflow();
   result_.status = std::move(status);
-  result_.out = out_.TakeText();
-  result_.err = err_.TakeText();
+  result_.out = out_.TakeText() + unit_out_.ReadTail();
+  result_.err = err_.TakeText() + unit_err_.ReadTail();
   const auto done = std::move(done_);
   done_ = nullptr;
   CommandResult result = std::move(result_);
@@ -241,7 +257,8 @@ void Child::Report(absl::Status status) {
 }
 
 absl::Status Child::Overflow() const {
-  if (!out_.overflowed() && !err_.overflowed()) return absl::OkStatus();
+  const bool has_unit_overflowed = !command_.keep_tail && (unit_out_.IsOverLimit() || unit_err_.IsOverLimit());
+  if (!out_.overflowed() && !err_.overflowed() && !has_unit_overflowed) return absl::OkStatus();
   return absl::ResourceExhaustedError(
       absl::StrCat(command_.argv[0], " printed more than ", command_.output_limit_bytes, " bytes"));
 }

@@ -19,6 +19,10 @@ constexpr std::size_t kOutputLimitBytes = 64 << 20;
 Task<CommandResult> Tools::Run(std::vector<std::string> argv) {
   Command command;
   command.argv = std::move(argv);
+  return RunWithinAction(std::move(command));
+}
+
+Task<CommandResult> Tools::RunWithinAction(Command command) {
   command.timeout = Remaining();
   command.output_limit_bytes = kOutputLimitBytes;
   if (command.timeout <= absl::ZeroDuration()) {

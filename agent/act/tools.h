@@ -29,6 +29,8 @@ class Tools {
 
   // Once the action's time is over nothing is run and the status is DeadlineExceeded.
   Task<CommandResult> Run(std::vector<std::string> argv);
+  // This replaces the command's limits with those of the action.
+  Task<CommandResult> RunWithinAction(Command command);
   Task<absl::StatusOr<std::string>> AskHaproxy(std::string command);
 
   bool has_haproxy() const { return haproxy_ != nullptr; }

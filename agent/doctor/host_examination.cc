@@ -15,6 +15,7 @@
 #include "absl/strings/strip.h"
 #include "agent/doctor/balancer_settings.h"
 #include "agent/doctor/haproxy_backends.h"
+#include "agent/doctor/selinux_booleans.h"
 #include "agent/haproxy/admin_socket.h"
 #include "agent/haproxy/configuration.h"
 #include "common/file.h"
@@ -53,6 +54,7 @@ class Examination {
     if (!options_.is_balancer) Jetty();
     Balancer();
     for (HostFinding& finding : ExamineBalancerSettings(options_, hands_)) findings_.push_back(std::move(finding));
+    for (HostFinding& finding : ExamineSelinuxBooleans(hands_)) findings_.push_back(std::move(finding));
     Clock();
     Disk();
     Certificate();

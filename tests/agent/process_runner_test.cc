@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <cstdint>
 #include <cstdlib>
+#include <filesystem>
 #include <memory>
 #include <optional>
 #include <string>
@@ -60,6 +61,26 @@ TEST_F(ProcessTest, TheTailOfBothStreamsCanBeKept) {
       Run({.argv = {"sh", "-c", "seq 100000; echo a >&2; echo b"}, .output_limit_bytes = 11, .keep_tail = true});
   EXPECT_TRUE(result.Worked()) << result.status;
   EXPECT_EQ(result.out, "100000\na\nb\n");
+}
+
+TEST_F(ProcessTest, AUnitsOutputIsReadFromFilesThatStaySmallAndAreRemoved) {
+  const std::string out = testing::TempDir() + "/units/out";
+  const std::string err = testing::TempDir() + "/units/err";
+  const CommandResult both =
+      Run({.argv = {"sh", "-c", "echo a >>$0; echo b >>$1", out, err}, .unit_out_path = out, .unit_err_path = err});
+  EXPECT_EQ(both.out + both.err, "a\nb\n");
+  EXPECT_FALSE(std::filesystem::exists(out) || std::filesystem::exists(err));
+
+  Command flood = {
+      .argv = {"sh", "-c", "seq 2000000 >>$0; until test $(stat -c %b $0) -lt 999; do sleep 0.1; done", out},
+      .output_limit_bytes = 8,
+      .keep_tail = true,
+      .unit_out_path = out};
+  const CommandResult tail = Run(flood);
+  EXPECT_TRUE(tail.Worked()) << tail.status;
+  EXPECT_EQ(tail.out, "2000000\n");
+  flood.keep_tail = false;
+  EXPECT_TRUE(absl::IsResourceExhausted(Run(flood).status));
 }
 
 TEST_F(ProcessTest, ExitCodesAreReported) {

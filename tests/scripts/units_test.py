@@ -20,6 +20,10 @@ class UnitsTest(unittest.TestCase):
             with self.subTest(name):
                 self.assertEqual(sandbox_of(name), without_packet_sockets)
 
+    def test_no_unit_needs_a_user_namespace(self) -> None:
+        for unit in pathlib.Path("deploy").glob("*.service"):
+            self.assertNotRegex(unit.read_text(encoding="utf-8"), r"(?m)^PrivateUsers=", unit)
+
 
 if __name__ == "__main__":
     unittest.main()

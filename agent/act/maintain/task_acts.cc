@@ -18,6 +18,7 @@
 #include "agent/act/maintain/task_program.h"
 #include "agent/act/outcome.h"
 #include "agent/restart_sequence.h"
+#include "agent/unit_output.h"
 #include "common/file.h"
 #include "common/log.h"
 #include "common/maintenance/task_name.h"
@@ -33,11 +34,15 @@ constexpr std::size_t kMaxListedTasks = 1000;
 std::vector<std::string> StartMaintenance() {
   return {"systemctl", "start", "--no-block", "jettyfleet-maintain.service"};
 }
-std::vector<std::string> AskTask(const std::string& maintainer, const std::string& state_dir, const v1::PlanTask& act) {
-  return {"systemd-run", "--quiet", "--wait", "--pipe", "--collect",
-          // The agent gives up earlier. A plan may be ended at any time.
-          "--property=RuntimeMaxSec=30min", maintainer, absl::StrCat("--state=", state_dir), "task", act.task(), "plan",
-          act.cluster()};
+Command AskTask(const std::string& maintainer, const std::string& state_dir, const v1::PlanTask& act) {
+  Command command{.unit_out_path = NewUnitOutputPath(), .unit_err_path = NewUnitOutputPath()};
+  command.argv = {"systemd-run", "--quiet", "--wait", "--collect",
+                  absl::StrCat("--property=StandardOutput=append:", command.unit_out_path),
+                  absl::StrCat("--property=StandardError=append:", command.unit_err_path),
+                  // The agent gives up earlier. A plan may be ended at any time.
+                  "--property=RuntimeMaxSec=30min", maintainer, absl::StrCat("--state=", state_dir), "task", act.task(),
+                  "plan", act.cluster()};
+  return command;
 }
 std::vector<std::string> ShowRebootTarget() {
   return {"systemctl", "show", "--property=UnitFileState,LoadState", "reboot.target"};
@@ -225,7 +230,8 @@ Task<v1::ActionResult> PlanTask(Tools& tools, std::string maintainer, std::strin
   if (!program.ok()) co_return Refused(program.status().message());
   const absl::Status room = MaintenanceFiles(state_dir).TryRoom();
   if (!room.ok()) co_return Refused(absl::StrCat(room.message(), "; free disk space on this node"));
-  const CommandResult asked = co_await tools.Run(AskTask(maintainer, state_dir, act));
+  Command question = AskTask(maintainer, state_dir, act);
+  const CommandResult asked = co_await tools.RunWithinAction(std::move(question));
   const bool answered = asked.status.ok() &&
                         (asked.exit_code == 0 || asked.exit_code == kNothingToDo || asked.exit_code == kRebootNeeded);
   if (!answered) {

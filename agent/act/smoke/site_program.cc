@@ -16,6 +16,7 @@
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
 #include "agent/act/maintain/task_program.h"
+#include "agent/unit_output.h"
 #include "agent/valid_text.h"
 #include "common/file.h"
 #include "common/proto_time.h"
@@ -146,12 +147,14 @@ absl::StatusOr<SiteProgram> FindSiteProgram(const SmokeTestPaths& paths, const s
 Command SiteProgramCommand(const SiteProgram& program, const v1::RunSmokeTest& test, const SiteProgramRun& run) {
   // For systemd, a limit of 0 means none.
   const int64_t limit_ms = std::max<int64_t>(1, absl::ToInt64Milliseconds(run.time_left));
+  const std::string output_path = NewUnitOutputPath();
   std::vector<std::string> argv = {
       "systemd-run",
       "--quiet",
       "--wait",
-      "--pipe",
       "--collect",
+      absl::StrCat("--property=StandardOutput=append:", output_path),
+      absl::StrCat("--property=StandardError=append:", output_path),
       absl::StrCat("--unit=jettyfleet-test-", test.resource(), "-", absl::ToUnixMicros(run.now), ".service"),
       absl::StrCat("--description=jettyfleet: smoke test of ", test.resource()),
       // This also makes the file system read-only, gives the unit its own /tmp, and forbids new privileges.
@@ -180,7 +183,8 @@ Command SiteProgramCommand(const SiteProgram& program, const v1::RunSmokeTest& t
   return {.argv = std::move(argv),
           .timeout = run.time_left + kSystemdAllowance,
           .output_limit_bytes = kOutputTailBytes,
-          .keep_tail = true};
+          .keep_tail = true,
+          .unit_out_path = output_path};
 }
 
 absl::StatusOr<v1::SmokeTestResult> ReadSiteProgramResult(const SiteProgram& program, const v1::RunSmokeTest& test,

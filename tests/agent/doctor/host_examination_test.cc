@@ -73,6 +73,18 @@ TEST_F(HostExaminationTest, ABareHostOfRedHatsFamilyIsToldItsOwnCommands) {
   EXPECT_THAT(text, Not(HasSubstr("coordinator ops-01:7411: ")));
 }
 
+TEST_F(HostExaminationTest, ABooleanIsNamedOnlyWhereSelinuxEnforcesIt) {
+  programs_["haproxy"] = "HAProxy version 2.4.22";
+  programs_["getsebool"] = "haproxy_connect_any --> off\n";
+  programs_["getenforce"] = "Permissive\n";
+  EXPECT_THAT(Examined(), Not(HasSubstr("setsebool")));
+  programs_["getenforce"] = "Enforcing\n";
+  EXPECT_THAT(Examined(), HasSubstr("run: setsebool -P haproxy_connect_any on"));
+  EXPECT_THAT(Examined(), Not(HasSubstr("httpd_can_network_connect")));
+  programs_["getsebool"] = "haproxy_connect_any --> on\n";
+  EXPECT_THAT(Examined(), Not(HasSubstr("setsebool")));
+}
+
 TEST_F(HostExaminationTest, AnAdminSocketIsFoundWhereHaproxyHasIt) {
   std::ofstream(options_.haproxy_configuration)
       << "global\n  # stats socket /commented\n  stats socket ipv4@127.0.0.1:9999 level admin\n"

@@ -254,6 +254,7 @@ TEST_F(SmokeRunTest, TheProgramRunsWithoutRootAndGetsItsEnvironment) {
                                  "_RESOURCE=shop ", "_CLUSTER=blue ", "_VERSION=1.4 ", "_PHASE=trial "}) {
     EXPECT_THAT(runner_.calls[0], HasSubstr(part));
   }
+  EXPECT_THAT(runner_.calls[0], AllOf(HasSubstr("StandardOutput=append:/run/"), Not(HasSubstr("--pipe"))));
 }
 
 TEST_F(SmokeRunTest, OnlyExitZeroPasses) {
