@@ -12,6 +12,8 @@ namespace jettyfleet {
 inline void PrepareForGrpc() {
   // It writes lines of its own about what we tell in our words; whoever wants them sets the variable.
   setenv("GRPC_VERBOSITY", "NONE", /*overwrite=*/0);
+  // Its own resolver ignores the modules in nsswitch.conf, such as myhostname and sss.
+  setenv("GRPC_DNS_RESOLVER", "native", /*overwrite=*/0);
   // Debian builds Abseil with its search for cycles of locks, which has a part in every lock that gRPC takes.
   absl::SetMutexDeadlockDetectionMode(absl::OnDeadlockCycle::kIgnore);
 }

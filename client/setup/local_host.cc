@@ -77,10 +77,13 @@ std::string OwnHostName() {
   return name;
 }
 
+bool HasUsableOwnName() {
+  const Addresses own = ResolveV4(OwnHostName());
+  return own != nullptr && !absl::StartsWith(NumericHost(own->ai_addr, own->ai_addrlen), "127.");
+}
+
 std::string OwnAddressFor(const std::string& peer) {
   const std::string name = OwnHostName();
-  const Addresses own = ResolveV4(name);
-  if (own != nullptr && !absl::StartsWith(NumericHost(own->ai_addr, own->ai_addrlen), "127.")) return name;
   // Connecting a datagram socket sends nothing, but chooses the local address.
   const Addresses remote = ResolveV4(peer);
   const UniqueFd fd(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));

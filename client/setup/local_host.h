@@ -14,7 +14,10 @@ absl::StatusOr<PackageFiles> FindPackageFiles(const std::string& directory, cons
 
 std::string OwnHostName();
 
-// Returns this host's name if it resolves to an address that others can use, or else its address towards `peer`.
+// Returns true if this host resolves its own name to an address that others can use.
+bool HasUsableOwnName();
+
+// Returns this host's address towards `peer`, or its name if there is none.
 std::string OwnAddressFor(const std::string& peer);
 
 // Returns the user's login name, in a form that a certificate can have.

@@ -35,6 +35,14 @@ constexpr std::size_t kLargestDescription = 1 << 20;
 constexpr absl::Duration kFirstReports = absl::Seconds(30);
 constexpr absl::Duration kLongestDescribe = absl::Minutes(2);
 
+// A name survives a change of address, but this host may be the only one that knows it.
+std::string ChooseCoordinatorHost(const std::vector<SetupHost>& hosts, bool may_ask_hosts) {
+  const auto may_know_name = [may_ask_hosts](const SetupHost& host) {
+    return !may_ask_hosts || RunInUsersShell(MayKnowNameCommand(host, OwnHostName())).has_succeeded;
+  };
+  return HasUsableOwnName() && absl::c_all_of(hosts, may_know_name) ? OwnHostName() : OwnAddressFor(hosts.front().name);
+}
+
 absl::StatusOr<SetupSite> SurveySite(const Settings& settings, const SetupArguments& arguments) {
   absl::StatusOr<std::vector<SetupHost>> hosts =
       ParseSetupHosts(arguments.cluster, arguments.nodes, arguments.balancers);
@@ -45,7 +53,7 @@ absl::StatusOr<SetupSite> SurveySite(const Settings& settings, const SetupArgume
   if (!agent.ok()) return agent.status();
   std::string address = settings.coordinator;
   if (IsLoopback(address) && CheckHostAndPort(address).ok())
-    address = OwnAddressFor(hosts->front().name) + address.substr(address.rfind(':'));
+    address = ChooseCoordinatorHost(*hosts, !arguments.only_prints) + address.substr(address.rfind(':'));
   for (const std::string& one : CoordinatorsIn(address)) {
     if (const absl::Status checked = CheckHostAndPort(one); !checked.ok()) return checked;
   }
@@ -72,6 +80,8 @@ void PrintCommands(const SetupSite& site, const SetupArguments& arguments, std::
   };
   out << "set -e\n";
   print(site.own_host, CoordinatorSteps(site));
+  print(site.own_host,
+        {{"", "printing the command that opens the firewall, if one is needed", FirewallAdviceCommand(site)}});
   for (const SetupHost& host : site.hosts) {
     print(host.name, AgentSteps(site, host));
     print(host.name, {DoctorStep(host)});
@@ -103,6 +113,7 @@ class SetupProgress {
         console_.out << separator << Paint("FAILED", Tone::kBad, console_.colour) << " while " << Harmless(step.action)
                      << ":\n";
         PrintEnd(result.output);
+        if (!step.diagnosis.empty()) CheckRequirements(host, step.diagnosis);
         return false;
       }
       if (!step.result.empty()) console_.out << std::exchange(separator, ", ") << Harmless(step.result) << std::flush;
@@ -112,10 +123,10 @@ class SetupProgress {
   }
 
   // Prints the advice of `jettyfleet-agent doctor` and returns false if a requirement is missing.
-  bool CheckRequirements(const SetupHost& host) const {
-    const ShellResult result = RunInUsersShell(DoctorStep(host).command);
+  bool CheckRequirements(const std::string& host, const std::string& doctor_command) const {
+    const ShellResult result = RunInUsersShell(doctor_command);
     if (result.has_succeeded) return true;
-    PrintLine(host.name, "a requirement is missing; 'jettyfleet-agent doctor' says:");
+    PrintLine(host, "a requirement is missing; 'jettyfleet-agent doctor' says:");
     const std::size_t advice = result.output.find("to do:\n");
     PrintEnd(result.output.substr(advice == std::string::npos ? 0 : result.output.find('\n', advice)));
     return false;
@@ -217,12 +228,17 @@ ExitCode RunSetup(Session& session, const SetupArguments& arguments) {
   };
   const SetupProgress progress(console, *site);
   if (!progress.Run(site->own_host, CoordinatorSteps(*site))) return stop();
+  if (const ShellResult firewall = RunInUsersShell(FirewallAdviceCommand(*site));
+      firewall.has_succeeded && !firewall.output.empty()) {
+    progress.PrintLine(site->own_host, "its firewall has no rule for the coordinator's port; to open it, run:");
+    progress.PrintLine("", std::string(absl::StripAsciiWhitespace(firewall.output)));
+  }
   bool have_all_joined = true;
   bool are_requirements_met = true;
   for (const SetupHost& host : site->hosts) {
     if (!progress.Run(host.name, AgentSteps(*site, host))) {
       have_all_joined = false;
-    } else if (!progress.CheckRequirements(host)) {
+    } else if (!progress.CheckRequirements(host.name, DoctorStep(host).command)) {
       are_requirements_met = false;
     }
   }

@@ -10,19 +10,45 @@
 #include "absl/strings/substitute.h"
 #include "common/identity.h"
 #include "common/text.h"
+#include "common/tls/credentials.h"
 
 namespace jettyfleet {
 namespace {
 
 constexpr std::size_t kMostSetupHosts = 64;
-constexpr char kAptInstall[] = "env DEBIAN_FRONTEND=noninteractive apt-get install -y -o DPkg::Lock::Timeout=300";
+// On Ubuntu, needrestart would restart every service that has an outdated library, including Corosync.
+constexpr char kAptInstall[] =
+    "env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 apt-get install -y -o DPkg::Lock::Timeout=300";
 constexpr char kDnfInstall[] = "dnf install -y";
 
-// Returns the command that runs `script` as root on the host. ssh passes it through the login shell there.
+// Returns the command that has `sh -c` run `launcher` on the host, with `script` as its $0. ssh passes both through the
+// login shell there, which may be tcsh or fish. These agree on one line of single-quoted words, except that tcsh
+// expands a "!" even there. A terminal would damage the files that are sent.
+std::string OverSsh(const SetupHost& host, const std::string& launcher, const std::string& script) {
+  const std::string line =
+      absl::StrReplaceAll(absl::StrCat("sh -c ", ShellWord(launcher), " ", ShellWord(script)), {{"!", "'\\!'"}});
+  return absl::StrCat("ssh -T -- ", ShellWord(host.destination), " \"",
+                      absl::StrReplaceAll(line, {{"\\", "\\\\"}, {"\"", "\\\""}, {"$", "\\$"}, {"`", "\\`"}}), "\"");
+}
+
+// Returns the command that runs `script` as root on the host.
 std::string OnHost(const SetupHost& host, const std::string& script) {
-  const std::string as_root = absl::StrCat("$(test $(id -u) = 0 || echo sudo -n) sh -ec ", ShellWord(script));
-  return absl::StrCat("ssh -- ", ShellWord(host.destination), " \"",
-                      absl::StrReplaceAll(as_root, {{"\\", "\\\\"}, {"\"", "\\\""}, {"$", "\\$"}, {"`", "\\`"}}), "\"");
+  return OverSsh(host, "$(test $(id -u) = 0 || echo sudo -n) sh -ec \"$0\"", script);
+}
+
+// Returns the step that tries the coordinator's port from the host. A join would wait half a minute, and not say why.
+SetupStep ReachStep(const SetupSite& site, const SetupHost& host) {
+  std::string script = "command -v bash >/dev/null || exit 0; ";
+  for (const std::string& address : CoordinatorsIn(site.coordinator)) {
+    const std::size_t colon = address.rfind(':');
+    const std::string name = absl::StrReplaceAll(address.substr(0, colon), {{"[", ""}, {"]", ""}});
+    absl::StrAppend(&script, "timeout 10 bash -c \"exec 3<>/dev/tcp/", name, "/", address.substr(colon + 1),
+                    "\" && exit; ");
+  }
+  absl::StrAppend(&script, "echo this host cannot connect to the coordinator at ", ShellWord(site.coordinator),
+                  ". Open that port in the firewall of ", ShellWord(site.own_host),
+                  ", or name an address that this host can reach with --coordinator; exit 1");
+  return {"", "trying the coordinator's port", OnHost(host, script)};
 }
 
 std::string InstallFromRepository(const std::string& sudo, const std::string& package) {
@@ -124,6 +150,13 @@ std::vector<SetupStep> CoordinatorSteps(const SetupSite& site) {
   if (!site.is_root) absl::StrAppend(&own, "  sudo chown -hR \"$(id -u):$(id -g)\" ", certs, "\n");
   absl::SubstituteAndAppend(&own, "fi\ntest -e $0/client.conf || echo $1 >$0/client.conf", certs,
                             ShellWord(absl::StrCat("coordinator = ", site.coordinator)));
+  // A backup needs both root's rights and a certificate, also when its timer starts it.
+  if (!site.is_root) {
+    absl::SubstituteAndAppend(&own,
+                              "\nif ! sudo test -e $0/cert.pem; then\n  sudo mkdir -p $0\n  $1 issue --role operator "
+                              "--name root --out $0\nfi",
+                              "~root/.config/jettyfleet", Pki(site));
+  }
   return {{"CA in place", "creating the CA", authority},
           {"coordinator running", "starting the coordinator",
            absl::StrCat("command -v jettyfleet-coordinator || ", InstallCoordinator(sudo, site.coordinator_package),
@@ -155,7 +188,25 @@ std::vector<SetupStep> AgentSteps(const SetupSite& site, const SetupHost& host) 
       {"", "connecting with ssh as root, or as a user whose sudo needs no password", OnHost(host, "true")},
       {"agent installed", "installing the agent",
        absl::StrCat(OnHost(host, "command -v jettyfleet-agent"), " ||\n  ", InstallAgent(host, site.agent_package))},
-      {"joined", "joining the fleet", join}};
+      ReachStep(site, host),
+      {"joined", "joining the fleet", join, /*diagnosis=*/DoctorStep(host).command}};
+}
+
+std::string FirewallAdviceCommand(const SetupSite& site) {
+  // A reload of firewalld would drop the rules that others have added at run time.
+  return absl::Substitute(
+      "if $0firewall-cmd --state >/dev/null 2>&1; then\n"
+      "  $0firewall-cmd -q --query-port=$1/tcp || { test $1 = 7411 && $0firewall-cmd -q --query-service=$2; } ||\n"
+      "    echo '$0firewall-cmd --add-port=$1/tcp && $0firewall-cmd --permanent --add-port=$1/tcp'\n"
+      "elif $0env LC_ALL=C ufw status 2>/dev/null | grep -q '^Status: active'; then\n"
+      "  $0ufw status | grep -qw $1 || echo '$0ufw allow $1/tcp'\n"
+      "fi",
+      Sudo(site), site.coordinator.substr(site.coordinator.rfind(':') + 1), "jettyfleet-coordinator");
+}
+
+std::string MayKnowNameCommand(const SetupHost& host, const std::string& name) {
+  // ssh exits with 255 if it cannot connect, which a later step reports.
+  return absl::StrCat(OverSsh(host, "getent ahostsv4 \"$0\"", name), " </dev/null || test $? = 255");
 }
 
 SetupStep DoctorStep(const SetupHost& host) {

@@ -48,6 +48,8 @@ struct SetupStep {
   // This says what the step does, for the message if it fails.
   std::string action;
   std::string command;
+  // This command runs if the step has failed, and prints what to do. It may be empty.
+  std::string diagnosis;
 };
 
 // A host may be both a node and a load balancer. Returns InvalidArgument for a name that no certificate can have.
@@ -57,6 +59,12 @@ absl::StatusOr<std::vector<SetupHost>> ParseSetupHosts(const std::string& cluste
 
 std::vector<SetupStep> CoordinatorSteps(const SetupSite& site);
 std::vector<SetupStep> AgentSteps(const SetupSite& site, const SetupHost& host);
+
+// Returns a command that prints the line which opens the coordinator's port, if this host's firewall seems to block it.
+std::string FirewallAdviceCommand(const SetupSite& site);
+
+// Returns a command that fails if the host cannot resolve `name`.
+std::string MayKnowNameCommand(const SetupHost& host, const std::string& name);
 
 // The command fails if a requirement is missing, and prints what to do.
 SetupStep DoctorStep(const SetupHost& host);

@@ -26,7 +26,7 @@ class SetupStepsTest : public testing::Test {
     std::filesystem::create_directories(root_ / "etc/jettyfleet/pki");
     std::filesystem::create_directories(root_ / "etc/jettyfleet/authority");
     std::ofstream(root_ / "etc/jettyfleet/authority/ca.pem") << "-----BEGIN\nours\n";
-    AddProgram("ssh", "echo \"$2\" >>destinations; exec sh -c \"$3\"");
+    AddProgram("ssh", "test $1 = -T || exit 255; echo \"$3\" >>destinations; exec sh -c \"$4\"");
     AddProgram("sudo", "shift; exec \"$@\"");
     AddProgram("systemctl", "echo connected to coordinator");
     AddProgram("jettyfleet", "echo key for \"$@\"");
@@ -98,10 +98,45 @@ TEST_F(SetupStepsTest, TheFleetOfAClusterWithCapitalsAndUnderscoresGetsAValidNam
 
 TEST_F(SetupStepsTest, APathStaysTextAndIsAddedOnce) {
   std::ofstream(root_ / "etc/jettyfleet/agent.conf") << "node = n1";
-  const std::string path = "/opt/it's `touch owned` $(touch owned); %s\\n";
+  const std::string path = "/opt/it's! `touch owned` $(touch owned); %s\\n";
   for (int run = 0; run < 2; ++run) EXPECT_TRUE(RunStep(AllowTreeStep(host_, path)).has_succeeded);
   EXPECT_EQ(Content("etc/jettyfleet/agent.conf"), absl::StrCat("node = n1\narchives-below = \"", path, "\"\n"));
   EXPECT_EQ(Content("owned"), "none");
+}
+
+TEST_F(SetupStepsTest, AFirewallIsOnlyAskedAndItsLineIsPrinted) {
+  const auto advice = [this] { return RunStep({.command = FirewallAdviceCommand(site_)}).output; };
+  AddProgram("firewall-cmd", "echo \"$@\" >>asked; test $1 = --state || test -e open");
+  EXPECT_EQ(advice(), "firewall-cmd --add-port=7411/tcp && firewall-cmd --permanent --add-port=7411/tcp\n");
+  EXPECT_THAT(Content("asked"), testing::Not(HasSubstr("--add")));
+  std::ofstream(root_ / "open") << "x";
+  EXPECT_EQ(advice(), "");
+  AddProgram("firewall-cmd", "exit 252");
+  AddProgram("ufw", "echo Status: active");
+  EXPECT_EQ(advice(), "ufw allow 7411/tcp\n");
+  AddProgram("ufw", "echo Status: inactive");
+  EXPECT_EQ(advice(), "");
+}
+
+TEST_F(SetupStepsTest, AClosedPortIsFoundBeforeTheHostGetsAKey) {
+  site_.coordinator = "127.0.0.1:1";
+  for (const SetupStep& step : AgentSteps(site_, host_)) {
+    ASSERT_NE(step.result, "joined");
+    const ShellResult result = RunStep(step);
+    if (result.has_succeeded) continue;
+    EXPECT_THAT(result.output, HasSubstr("Open that port in the firewall"));
+    return;
+  }
+}
+
+TEST_F(SetupStepsTest, OnlyAHostThatAnswersCanDenyAName) {
+  const auto may_know = [this] { return RunStep({.command = MayKnowNameCommand(host_, "ops")}).has_succeeded; };
+  AddProgram("getent", "test $2 = ops");
+  EXPECT_TRUE(may_know());
+  AddProgram("getent", "exit 2");
+  EXPECT_FALSE(may_know());
+  AddProgram("ssh", "exit 255");
+  EXPECT_TRUE(may_know());
 }
 
 TEST(SetupHostsTest, ANodeMayBeALoadBalancerButNoNameAnOption) {

@@ -33,6 +33,7 @@
     argv: [apt-get, install, --yes, /var/lib/jettyfleet-setup/jettyfleet-agent.deb]
   environment:
     DEBIAN_FRONTEND: noninteractive
+    NEEDRESTART_SUSPEND: "1"
     LC_ALL: C
   register: installed
   changed_when: "'Setting up jettyfleet-agent' in installed.stdout"
