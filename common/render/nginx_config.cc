@@ -110,7 +110,9 @@ std::string NginxHttpFile(const ProxiedBackend& backend) {
   if (backend.affinity != v1::SessionsDescription::AFFINITY_NONE) {
     absl::StrAppend(&text, "    hash ", NginxVariable(backend, "key"), " consistent;\n");
   }
-  absl::StrAppend(&text, "    include jettyfleet/", backend.name, ".servers;\n}\n");
+  absl::StrAppend(&text, "    include jettyfleet/", backend.name, ".servers;\n",
+                  "    # Since 1.29.7 nginx keeps connections, and a request on one hangs if its node has lost power.\n"
+                  "    keepalive_requests 1;\n}\n");
   absl::StrAppend(&text, "map $http_host ", NginxVariable(backend, "host"),
                   " {\n    \"\" $server_addr;\n    default $http_host;\n}\n");
   absl::StrAppend(&text, "map $http_upgrade ", NginxVariable(backend, "upgrade"),

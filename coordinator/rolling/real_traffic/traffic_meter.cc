@@ -178,8 +178,10 @@ std::optional<TrafficInterval> TrafficMeter::Read(const ClusterView& view, const
     return interval;
   }
   for (const ServerRef& server : servers) server_counts_[server.Name()] = server.fact->clients();
-  if (!CountersContinue(before, server_counts_)) return interval;
-  AddServerCounts(before, servers, &interval);
+  const bool do_counters_continue = CountersContinue(before, server_counts_);
+  if (do_counters_continue) AddServerCounts(before, servers, &interval);
+  for (const ServerRef& server : servers) open_requests_[server.Name()] = server.fact->current_sessions();
+  if (!do_counters_continue) return interval;
   SubtractProbe(probe, TrafficOf(view.description, resource).traffic, absl::c_all_of(servers, SpreadsEachClient),
                 &interval);
   return interval;
@@ -206,12 +208,14 @@ void TrafficMeter::AddServerCounts(const CountsByServer& before, const std::vect
     };
     const double requests = growth(&v1::ClientCount::requests);
     const double responses = growth(&v1::ClientCount::responses);
+    // Since 2.8, HAProxy counts some broken responses twice. Only a request that was open or new can have failed.
+    const double may_have_failed = requests + open_requests_[server.Name()];
     NodeTraffic& node = interval->nodes[server.node];
     node.counts.Add({.requests = requests,
                      .bound_requests = requests - std::min(requests, growth(&v1::ClientCount::balanced)),
                      .status_3xx = growth(&v1::ClientCount::status_3xx),
                      .status_4xx = growth(&v1::ClientCount::status_4xx),
-                     .status_5xx = growth(&v1::ClientCount::errors),
+                     .status_5xx = std::min(growth(&v1::ClientCount::errors), may_have_failed),
                      .time_ms = ResponseTimeBetween(earlier, later)});
     node.average_ms = std::max<double>(node.average_ms, later.response_ms());
     node.open_requests += server.fact->current_sessions();

@@ -60,6 +60,8 @@ class TrafficMeter {
   // These two were read when the present interval began.
   CountsByServer server_counts_;
   ProbeCounts probe_counts_;
+  // Each server had so many open requests then.
+  std::map<std::string, uint32_t> open_requests_;
   std::map<std::string, SlowAnswerDetector> slow_answers_by_node_;
   // These two show whether the probe's requests pass through these servers at all.
   double all_requests_ = 0;

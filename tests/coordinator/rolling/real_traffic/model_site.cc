@@ -24,7 +24,7 @@ uint64_t DivideRoundingUp(uint64_t a, uint64_t b) { return (a + b - 1) / b; }
 void CountResponse(const ModelResponse& response, v1::LbServerFact* server, uint64_t* time_sum) {
   v1::ClientCount* const count = server->mutable_clients();
   server->set_current_sessions(server->current_sessions() - 1);
-  count->set_errors(count->errors() + (response.status / 100 == 5));
+  count->set_errors(count->errors() + (response.status / 100 == 5) + response.is_counted_twice);
   // HAProxy answers with a 504 itself, and counts neither a response nor its time for the server.
   if (response.status == 504) return;
   count->set_responses(count->responses() + 1);

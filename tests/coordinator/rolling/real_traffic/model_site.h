@@ -40,6 +40,8 @@ struct ModelResponse {
   double ms = 10;
   // The request stays open, and never gets a response.
   bool hangs = false;
+  // HAProxy 2.8 and later do this for a POST that the server drops.
+  bool is_counted_twice = false;
   // The client gets the same response so many more times, as in a redirect loop.
   int repeats = 0;
 };

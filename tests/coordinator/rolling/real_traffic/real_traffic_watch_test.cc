@@ -79,6 +79,17 @@ TEST(RealTrafficWatch, More4xxAreOnlyReportedWithoutANewReleaseOrIfTheSiteSaysSo
   }
 }
 
+TEST(RealTrafficWatch, ANodeHasNoMoreErrorsThanRequests) {
+  ModelSite site({.respond = [](const ModelRequest& request) {
+    return ModelResponse{.status = request.is_updated ? 502 : 200, .is_counted_twice = request.is_updated};
+  }});
+  site.RollOut();
+  const Report& report = site.traffic.real_traffic.at(0);
+  EXPECT_EQ(report.verdict(), Report::VERDICT_WORSE);
+  EXPECT_GT(report.after().status_5xx(), 0);
+  EXPECT_LE(report.after().status_5xx(), report.after().requests());
+}
+
 TEST(RealTrafficWatch, AFaultIsFoundAcrossBalancersAndReloads) {
   ModelSite site({.balancers = 2, .reload_every_seconds = 7, .respond = [](const ModelRequest& request) {
                     return ModelResponse{.status = request.is_updated && request.chance < 0.1 ? 500 : 200};
