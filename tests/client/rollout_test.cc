@@ -83,6 +83,7 @@ class RolloutTest : public testing::Test {
 TEST_F(RolloutTest, PatchAndRestartStartTheirKindOfRollout) {
   service().cluster_status.add_clusters()->set_cluster("blue");
   service().cluster_status.mutable_clusters(0)->mutable_description()->add_resources()->set_name("jetty");
+  service().cluster_status.add_safeguards("StartRolloutRequest.respects_blackout");
   v1::OperationReport passed;
   passed.set_id("ro-1");
   passed.set_state(v1::OPERATION_STATE_PASSED);
