@@ -187,6 +187,7 @@ class Describer {
   absl::Status NothingFound() const {
     const std::set<std::string> outside = UnitsOutsideCluster();
     std::vector<std::string> others;
+    const std::set<std::string> installed = UnusedJettyUnits();
     for (const v1::PrimitiveFact& primitive : cib_.primitives()) {
       others.push_back(absl::StrCat(primitive.id(), " (", primitive.resource_class(), ":", primitive.type(), ")"));
     }
@@ -196,6 +197,10 @@ class Describer {
         outside.empty()
             ? ""
             : absl::StrCat("Units with a listening JVM outside the cluster: ", absl::StrJoin(outside, ", "), ". "),
+        outside.empty() && installed.size() > 1
+            ? absl::StrCat("Several Jetty units are installed (", absl::StrJoin(installed, ", "),
+                           "); start the one that you use, and try again. ")
+            : "",
         "The cluster has ",
         others.empty() ? "no resources. To write a description, "
                        : absl::StrCat(absl::StrJoin(others, ", "), ". If none of these runs Jetty, "),
