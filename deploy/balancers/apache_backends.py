@@ -91,7 +91,8 @@ class Reader:
         elif name == "sslengine" and arguments:
             self._site.tls = arguments[0].lower() == "on"
         elif name == "listen" and arguments:
-            self.main.addresses.append(split_address(f"*:{arguments[0]}" if arguments[0].isdigit() else arguments[0], 80))
+            where = f"*:{arguments[0]}" if arguments[0].isdigit() else arguments[0]
+            self.main.addresses.append(split_address(where, 80))
 
 
 def find(root: str) -> list[Backend]:

@@ -15,7 +15,8 @@ from found_backend import Backend, Listener
 
 TOKEN = re.compile(r"""#.*|"((?:\\.|[^"\\])*)"|'((?:\\.|[^'\\])*)'|([{};])|((?:\$\{\w+\}|\\.|[^\s{};])+)""")
 MAX_DEPTH = 16
-CLIENT_KEY = re.compile(r"\$\{?(cookie_|http_cookie|remote_addr|binary_remote_addr|http_x_forwarded_for|jettyfleet_key)")
+CLIENT_KEY = re.compile(
+    r"\$\{?(cookie_|http_cookie|remote_addr|binary_remote_addr|http_x_forwarded_for|jettyfleet_key)")
 
 
 @dataclasses.dataclass

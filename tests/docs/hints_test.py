@@ -9,8 +9,8 @@ GUIDES = ("README.md", "docs/start.md", "docs/deploy.md", "docs/patch.md")
 HINT = re.compile(rb"(?:jettyfleet |(?:run|use|with) ')(?:rollout [a-z]*|drill (?:watch|abort|report))[ -~]*")
 # No everyday command can act on many clusters, or deploy several archives together. An id or a cluster follows the
 # first three, which common/hints.cc builds.
-WITHOUT_EVERYDAY_COMMAND = {b"jettyfleet rollout resume ", b"jettyfleet rollout rollback ", b"jettyfleet rollout start ",
-                            b"jettyfleet rollout list'"}
+WITHOUT_EVERYDAY_COMMAND = {b"jettyfleet rollout resume ", b"jettyfleet rollout rollback ",
+                            b"jettyfleet rollout start ", b"jettyfleet rollout list'"}
 
 
 class HintsTest(unittest.TestCase):

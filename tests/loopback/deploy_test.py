@@ -86,7 +86,7 @@ class DeployTest(FleetTest):
                 self.assertNotIn(piece, refused.stdout + refused.stderr)
 
     def test_the_printed_setup_survives_a_pipe_into_a_shell(self):
-        for program, script in (("ssh", 'echo "$2" >>visited; cat >/dev/null'), ("sudo", ":"), ("systemctl", ":")):
+        for program, script in (("ssh", 'echo "$3" >>visited; cat >/dev/null'), ("sudo", ":"), ("systemctl", ":")):
             (self.folder / program).write_text(f"#!/bin/sh\n{script}\n")
             (self.folder / program).chmod(0o755)
         printed = self.succeeds("setup", "blue", "--nodes", "n1,n2", "--print")

@@ -30,6 +30,10 @@ def _prepare(lab):
     for host in [*lab.nodes, *lab.load_balancers]:
         check(lab.run(host, "test", "-e", "/usr/bin/jettyfleet-agent").code != 0, f"{host} has jettyfleet already")
         lab.must(host, "systemctl", "start", "ssh")
+    # Debian's units are installed beside the site's own there, so `setup` goes by the one that runs.
+    for node in lab.nodes if lab.settings.jetty == "12" else []:
+        lab.must(node, "systemctl", "start", lab.settings.places.jetty_unit)
+        lab.wait_until(f"Jetty on {node}", lambda node=node: node in lab.serving(), 90)
 
 
 def _site(lab):

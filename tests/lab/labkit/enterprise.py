@@ -9,12 +9,13 @@ import shutil
 import sys
 
 from . import layer, layout
+from .layout import Lab
 from .shell import run
 
 sys.path.append(str(layout.REPOSITORY / "tests/scripts"))
 from symbol_versions_test import LIBRARIES  # noqa: E402
 
-PACKAGES = ["dnf", "rpm"]
+PACKAGES = ["dnf", "rpm", "firewalld", "netbase", "dbus-broker", "libnss-myhostname"]
 # What stands for a package of Enterprise Linux: Debian's package, whose version it has; libraries, of whose versions of
 # symbols it provides those that Enterprise Linux 9 has; and what else it provides.
 STAND_INS: dict[str, tuple[str, list[str], list[str]]] = {
@@ -126,6 +127,10 @@ find /etc/default -type f ! -name useradd -delete
 grep -l /etc/default/ /usr/lib/systemd/system/*.service |
     xargs sed -i --follow-symlinks s,/etc/default/,/etc/sysconfig/,
 mkdir /etc/haproxy/conf.d /etc/yum.repos.d
+systemctl enable -q dbus-broker.service firewalld.service
+sed -i 's/^hosts:.*/hosts: files dns myhostname/' /etc/nsswitch.conf
+# Not every kernel that runs a lab has nftables' fib module.
+sed -i 's/^IPv6_rpfilter=.*/IPv6_rpfilter=no/' /etc/firewalld/firewalld.conf
 sed -i 's,stats socket .*,stats socket /var/lib/haproxy/stats,' /etc/haproxy/haproxy.cfg
 """
 
@@ -134,6 +139,16 @@ def above(lower: pathlib.Path) -> str:
     """The layer and what it lies on, as overlays name them."""
     recipe = pathlib.Path(__file__).read_bytes() + f"{LIBRARIES}".encode()
     return layer.above(str(lower), "enterprise", recipe, _convert)
+
+
+def open_firewall(lab: Lab, host: str) -> None:
+    """Allows what a site has allowed before it knows jettyfleet: ssh, the cluster, Jetty, and the clients."""
+    rules = ['<service name="ssh"/>']
+    if host in lab.nodes:
+        rules += ['<service name="high-availability"/>', '<port port="8080" protocol="tcp"/>']
+    if host in lab.load_balancers:
+        rules += [f'<port port="{cluster.port}" protocol="tcp"/>' for cluster in lab.clusters]
+    (lab.root(host) / "etc/firewalld/zones/public.xml").write_text(f"<zone>{''.join(rules)}</zone>\n")
 
 
 def _convert(root: pathlib.Path) -> None:

@@ -4,7 +4,8 @@ from __future__ import annotations
 import dataclasses
 import shutil
 
-from . import ansible, balancer, cluster, database, image, jetty, machine, mirror, redis, several, ssh, wars
+from . import (ansible, balancer, cluster, database, enterprise, image, jetty, machine, mirror, redis, several, ssh,
+               ubuntu, wars)
 from .layout import Lab
 from .settings import Settings
 from .shell import LabError, run
@@ -61,6 +62,10 @@ def _prepare_system(lab: Lab, host: str, lower: str) -> None:
     if lab.settings.sessions == "redis":
         redis.prepare(lab, host)
     ssh.prepare(lab, host)
+    if lab.settings.ubuntu_defaults:
+        ubuntu.prepare(lab, host)
+    if lab.settings.family == "enterprise":
+        enterprise.open_firewall(lab, host)
     if lab.settings.ansible:
         ansible.prepare(lab, host)
 

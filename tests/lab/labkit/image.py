@@ -4,7 +4,7 @@ import fcntl
 import hashlib
 import shutil
 
-from . import ansible, enterprise, jetty12, layout, redis, ssh, virtual_disks
+from . import ansible, enterprise, jetty12, layout, redis, ssh, ubuntu, virtual_disks
 from .progress import say
 from .shell import LabError, run
 
@@ -22,6 +22,7 @@ def packages(settings):
     return (PACKAGES.format(**NAMES[settings.debian]).split() + ssh.PACKAGES + (DATABASE if settings.sessions == "jdbc" else [])
             + (redis.PACKAGES if settings.sessions == "redis" else [])
             + (ansible.PACKAGES if settings.ansible else [])
+            + (ubuntu.PACKAGES if settings.ubuntu_defaults else [])
             + (enterprise.PACKAGES if settings.family == "enterprise" else [])
             + (jetty12.PACKAGES if settings.jetty == "12" else []))
 

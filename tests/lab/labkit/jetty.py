@@ -82,7 +82,7 @@ def prepare(lab, node):
 def _start_d(lab, node):
     files = {"worker-name": WORKER_NAME.format(node=node)}
     if lab.settings.sessions == "jdbc":
-        files["session-store-jdbc"] = STORE_JDBC
+        files["session-store-jdbc"] = ("--module=site-postgresql\n" if lab.settings.jetty == "12" else "") + STORE_JDBC
     if lab.settings.sessions == "file":
         files["session-store-file"] = STORE_FILE
     if lab.has_own_address(node):

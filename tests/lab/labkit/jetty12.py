@@ -33,6 +33,7 @@ FILES = {
     # What follows a module of an environment is a property of that environment.
     "start.d/site.ini": "jetty.http.port=8080\n--module=site-logging,http,site-jsp\n",
     "modules/site-logging.mod": "[lib]\nlib/logging/slf4j-api.jar\n",
+    "modules/site-postgresql.mod": "[lib]\n/usr/share/java/postgresql.jar\n",
     "modules/site-jsp.mod": """\
 [description]
 Applications with JSP

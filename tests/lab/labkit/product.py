@@ -101,6 +101,9 @@ def _coordinator(lab, pki):
     _certificate(lab, "ops-01", pki, "--role", "coordinator")
     _write(lab, "ops-01", "/etc/jettyfleet/coordinator.conf", f'listen = "0.0.0.0:{PORT}"\nhost = "ops-01"\n')
     _certificate(lab, "ops-01", "/root/.config/jettyfleet", "--role", "operator", "--name", "admin")
+    if lab.settings.family == "enterprise":
+        machine.execute(lab, "ops-01", "sh", "-ec", "firewall-cmd --reload; "
+                        "firewall-cmd --permanent --add-service=jettyfleet-coordinator; firewall-cmd --reload")
     say("jettyfleet: starting the coordinator and the agents")
     _start(lab, "ops-01", "jettyfleet-coordinator.service")
 

@@ -48,6 +48,7 @@ class Settings:
     sessions: str = "memory"
     session_cache: str = "default"
     ansible: bool = False
+    ubuntu_defaults: bool = False
     shape: str = "plain"
     family: str = "debian"
     jetty: str = "9"
@@ -83,15 +84,17 @@ class Settings:
             raise LabError("--session-cache null: Jetty's sessions are in that cache alone, none would be kept; "
                            "give --sessions jdbc or file as well")
         alone = Settings(nodes=settings.nodes, clusters=settings.clusters, load_balancers=settings.load_balancers,
-                         family=settings.family)
+                         family=settings.family, shape="uninstalled" if settings.shape == "uninstalled" else "plain")
         if settings.family != "debian" and settings != alone:
-            raise LabError(f"--family {settings.family}: goes with --nodes, --clusters and --load-balancers alone; "
-                           "leave the other options out")
+            raise LabError(f"--family {settings.family}: goes with --nodes, --clusters, --load-balancers and "
+                           "--shape uninstalled alone; leave the other options out")
         simple = Settings(nodes=settings.nodes, debian=settings.debian, shape=settings.shape)
         if settings.shape in ("empty", "spare") and settings != simple:
             raise LabError(f"--shape {settings.shape}: only --nodes and --debian go with it; leave the other options out")
-        if settings.jetty == "12" and (settings.debian, settings.shape, settings.sessions) != ("trixie", "plain", "memory"):
-            raise LabError("--jetty 12: Debian 13 has it; give --debian trixie, and neither --shape nor --sessions")
+        if settings.jetty == "12" and (settings.debian != "trixie" or settings.shape not in ("plain", "uninstalled")
+                                       or settings.sessions not in ("memory", "jdbc")):
+            raise LabError("--jetty 12: Debian 13 has it; give --debian trixie, no --shape but uninstalled, and no "
+                           "--sessions but jdbc")
         if settings.machines and settings.sessions == "file":
             raise LabError("--machine: a machine cannot see the containers' session files; give --sessions jdbc")
         if settings.selinux and not settings.machines:

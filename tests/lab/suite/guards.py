@@ -30,6 +30,7 @@ GUARDS = {
     "database": f"{ENGINE} coordinator/readmission coordinator/probe",
     "defaults": f"{RELEASES} client common/render coordinator/probe",
     "deploy": f"{RELEASES} client common/render coordinator/claim coordinator/readmission docs/ci.md",
+    "distributions": f"{PACKAGES} client/setup agent/act/maintain docs/start.md",
     "drivers": "agent/driver agent/sockets deploy/balancers coordinator/fleet common/render",
     "dying": RELEASES,
     "enterprise": f"{PACKAGES} agent/act/maintain",

@@ -40,9 +40,13 @@ SHAPES = [
     Shape("debian-13", "--debian trixie",
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
     Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT, *ROLLOUTS], labs=1),
+    Shape("jetty-12-jdbc", "--debian trixie --jetty 12 --sessions jdbc", ["sessions.*", EVERY_SCENARIO], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
     # No other test can use the lab after the one test of each of the following rows, up to the years.
     Shape("uninstalled", "--shape uninstalled", ["first_day.*"], labs=1),
+    Shape("new-jetty-12", "--shape uninstalled --debian trixie --jetty 12", ["first_day.*"], labs=1),
+    Shape("new-enterprise", "--shape uninstalled --family enterprise", ["distributions.*_enterprise_linux"], labs=1),
+    Shape("new-ubuntu", "--shape uninstalled --debian trixie --ubuntu-defaults", ["distributions.*_ubuntus_*"], labs=1),
     Shape("empty", "--shape empty", ["first_cluster.*"]),
     Shape("two-empty", "--shape empty --nodes 2", ["first_cluster.*"]),
     Shape("upgrade", "--shape spare", ["node_changes.test_full_debian_12_*"]),
