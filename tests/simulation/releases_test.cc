@@ -119,7 +119,6 @@ class ReleasesRun {
   std::string NextDeployment() { return absl::StrCat("rollout start sim --archive app:", ++version_); }
 
   void Deploy(const std::string& options) {
-    found_by_deployment_ = Disks();
     RunTwice(NextDeployment() + options);
     if (!options.empty()) {
       asked_for_.insert(SimDigestOf(absl::StrCat(version_)));
@@ -157,8 +156,8 @@ class ReleasesRun {
     if (names_version && !Disks().contains(SimDigestOf(version))) {
       violations_.push_back(absl::StrCat("rolled back: no node has version ", version));
     }
-    // A deployment that found one release is undone on all nodes. One that found several gives each its own again.
-    if (before.size() == 1 && Disks().size() > 1 && !has_replaced_files_ && Disks() != found_by_deployment_) {
+    // A deployment that found one release is undone on all nodes.
+    if (before.size() == 1 && Disks().size() > 1 && !has_replaced_files_) {
       violations_.push_back("rolled back: the nodes have different releases");
     }
   }
@@ -238,7 +237,6 @@ class ReleasesRun {
   // These releases were deployed to some of the nodes only, at least for a while.
   std::set<std::string> asked_for_;
   bool has_replaced_files_ = false;
-  std::set<std::string> found_by_deployment_;
   std::optional<SimWorld::Backup> backup_;
   std::map<std::string, int> effects_;
   std::vector<std::string> violations_;

@@ -438,8 +438,7 @@ TEST_F(RolloutDeskTest, WhatPausedAtAFailureGoesOnOnce) {
   OnCore([&] {
     std::string id;
     const absl::Status again = rollouts_.GoOn(request, "operator bob", &id);
-    EXPECT_THAT(std::string(again.message()),
-                testing::HasSubstr("continued as d-1-part2; use 'jettyfleet deploy --continue "));
+    EXPECT_EQ(again.message(), "rollout d-1 continued as d-1-part2; use 'jettyfleet deploy --continue c'");
     v1::RollbackRolloutRequest back;
     back.set_operation_id("d-1");
     EXPECT_EQ(Rollback(back, "operator bob", &id).message(),

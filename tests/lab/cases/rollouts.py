@@ -242,7 +242,8 @@ def test_full_what_paused_at_a_failure_goes_on_and_back(lab):
     lab.do("crash", node)
     report = lab.wait_for_end(rollout, 400)
     check(report["state"] == FAILED, str(report))
-    check(any("'jettyfleet deploy --continue " in remark for remark in report["remarks"]), str(report["remarks"]))
+    hint = f"'jettyfleet deploy --continue {lab.name} --version {report['spec']['rollout']['version']}' continues with"
+    check(any(hint in remark for remark in report["remarks"]), str(report["remarks"]))
     lab.wait_until("the node to be back", lambda: lab.run(node, "true").code == 0, 90)
     lab.assert_whole(120)
     resumed = lab.jettyfleet("rollout", "resume", rollout, "--why", "lab test")
