@@ -558,7 +558,8 @@ TEST_F(CliTest, CtrlCNamesARolloutAsWhatItIs) {
   v1::OperationReport rollout = Report(v1::OPERATION_STATE_RUNNING);
   rollout.set_id("ro-1");
   rollout.mutable_spec()->mutable_rollout()->mutable_task()->set_name("os-update");
-  service().watches = {{rollout}};
+  // The client asks for the second stream only after it has read the report, so Ctrl-C cannot overtake the report.
+  service().watches = {{rollout}, {}};
   service().watch_goes_on = true;
   std::thread operator_hand([this] {
     service().WaitUntilHeld();
