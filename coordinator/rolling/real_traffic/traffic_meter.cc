@@ -70,7 +70,8 @@ double SubtractProbeFailures(double failures, double RequestCounts::*errors, Tra
 }
 
 // Counts the probe's requests whose node is unknown where they most likely went.
-void PlaceRemainingTestRequests(const ProbeShare& probe, bool spreads_each_client, TrafficInterval* interval) {
+void PlaceRemainingTestRequests(const ProbeShare& probe, bool spreads_each_client, ProbeSpread* spread,
+                                TrafficInterval* interval) {
   const double unplaced = probe.requests - SumOverNodes(*interval, &RequestCounts::test_requests);
   // These requests are either among those that a stick table has bound, or among the balanced ones.
   const auto bound = [](const RequestCounts& counts) {
@@ -85,10 +86,15 @@ void PlaceRemainingTestRequests(const ProbeShare& probe, bool spreads_each_clien
   }
   const bool is_bound = all_bound > 0 && all_bound >= unplaced / 2;
   const double all = is_bound ? all_bound : all_balanced;
+  std::map<std::string, double> seen;
+  for (const auto& [name, node] : interval->nodes) seen[name] = is_bound ? bound(node.counts) : balanced(node.counts);
+  const std::map<std::string, double> shares =
+      spreads_each_client ? ProportionalShares(seen) : spread->Shares(seen, probe.requests);
+  const bool is_place_known = spreads_each_client ? !is_bound : spread->is_on_one_node();
   for (auto& [name, node] : interval->nodes) {
-    const double own = is_bound ? bound(node.counts) : balanced(node.counts);
-    const double likely = all > 0 ? unplaced * own / all : 0;
-    const double certain = spreads_each_client && !is_bound ? likely : std::clamp(unplaced - (all - own), 0.0, own);
+    const double own = seen.at(name);
+    const double likely = all > 0 ? unplaced * shares.at(name) : 0;
+    const double certain = is_place_known ? likely : std::clamp(unplaced - (all - own), 0.0, own);
     node.requests_at_most = node.counts.requests - node.counts.test_requests - std::min(likely, certain);
     node.counts.test_requests += likely;
   }
@@ -96,7 +102,8 @@ void PlaceRemainingTestRequests(const ProbeShare& probe, bool spreads_each_clien
 
 // Counts the probe's requests whose node is unknown where the nodes have seen its paths. If a load balancer rewrites
 // these, the nodes' shares of all requests have to do.
-void PlaceTestRequestsByPath(const ProbeShare& probe, double counted_part, TrafficInterval* interval) {
+void PlaceTestRequestsByPath(const ProbeShare& probe, double counted_part, ProbeSpread* spread,
+                             TrafficInterval* interval) {
   double with_test_path = 0;
   for (const auto& [name, node] : interval->nodes) with_test_path += node.test_path_requests;
   const bool are_paths_seen = with_test_path > 0 && with_test_path >= counted_part * probe.requests / 3;
@@ -109,11 +116,12 @@ void PlaceTestRequestsByPath(const ProbeShare& probe, double counted_part, Traff
     const double others = node.counts.requests - node.test_path_requests;
     return std::max(0.0, node.test_path_requests - per_other_request * others);
   };
-  double all = 0;
-  for (const auto& [name, node] : interval->nodes) all += weight(node);
+  std::map<std::string, double> seen;
+  for (const auto& [name, node] : interval->nodes) seen[name] = weight(node);
   const double unplaced = probe.requests - SumOverNodes(*interval, &RequestCounts::test_requests);
+  const std::map<std::string, double> shares = spread->Shares(seen, counted_part * probe.requests);
   for (auto& [name, node] : interval->nodes) {
-    node.counts.test_requests += unplaced * (all > 0 ? weight(node) / all : 1.0 / std::ssize(interval->nodes));
+    node.counts.test_requests += unplaced * shares.at(name);
     // All test requests are subtracted later, so those that the node has left out are added here.
     node.counts.requests += (1 - counted_part) * node.counts.test_requests;
   }
@@ -245,7 +253,7 @@ void TrafficMeter::AddNodeCounts(const ClusterView& view, const std::string& res
   const v1::TrafficDescription described = TrafficOf(view.description, resource).traffic;
   const double counted_part = PartCountedByNodes(described, FindResource(view, resource));
   if (counted_part > 0) {
-    PlaceTestRequestsByPath(probe, counted_part, interval);
+    PlaceTestRequestsByPath(probe, counted_part, &probe_spread_, interval);
     SubtractProbe(probe, described, /*spreads_each_client=*/true, interval);
   }
   for (auto& [name, node] : interval->nodes) {
@@ -268,7 +276,7 @@ void TrafficMeter::SubtractProbe(const ProbeShare& probe, const v1::TrafficDescr
   }
   const double all_bound = SumOverNodes(*interval, &RequestCounts::bound_requests);
   const bool is_probe_bound = all_bound > 0 && all_bound >= probe.requests / 2;
-  PlaceRemainingTestRequests(probe, spreads_each_client, interval);
+  PlaceRemainingTestRequests(probe, spreads_each_client, &probe_spread_, interval);
   for (auto& [name, node] : interval->nodes) {
     RequestCounts& counts = node.counts;
     const double sent = std::max(0.0, counts.test_requests);
@@ -287,6 +295,8 @@ void TrafficMeter::SubtractProbe(const ProbeShare& probe, const v1::TrafficDescr
                         SubtractProbeFailures(probe.status_4xx + early_4xx_, &RequestCounts::status_4xx, interval));
   early_5xx_ =
       std::min(status_5xx, SubtractProbeFailures(status_5xx + early_5xx_, &RequestCounts::status_5xx, interval));
+  // An algorithm such as `source` binds bots too, so their 4xx cannot be told from those of clients with a session.
+  if (!spreads_each_client) return;
   for (auto& [name, node] : interval->nodes) {
     const double balanced = std::max(0.0, node.counts.requests - node.counts.bound_requests);
     node.counts.bound_4xx = std::max(0.0, std::round(node.counts.status_4xx - balanced));

@@ -73,7 +73,7 @@ ModelSite::ModelSite(ModelSetup setup)
       v1::LbServerFact* const server = balancer.report.add_lb_servers();
       server->set_backend("web");
       server->set_server(node);
-      server->set_balance("roundrobin");
+      server->set_balance(setup_.affinity == ModelSetup::Affinity::kAddress ? "source" : "roundrobin");
       server->mutable_clients()->set_status_3xx(0);
       server->mutable_clients()->set_status_4xx(0);
       if (setup_.affinity == ModelSetup::Affinity::kCookie) server->set_cookie(absl::StrCat("s-", node));
@@ -169,13 +169,27 @@ std::string ModelSite::Problem() const {
 
 double ModelSite::Random() { return static_cast<double>(generator_() >> 11) * 0x1p-53; }
 
+int ModelSite::NodeOfAddress(uint64_t address) const {
+  for (std::minstd_rand hash(address);;) {
+    const int node = static_cast<int>(hash() % nodes_.size());
+    if (!nodes_[node].is_out && !nodes_[node].is_draining) return node;
+  }
+}
+
 void ModelSite::Send(Client* client, bool is_probe) {
   if (are_all_down_) return;
   const bool is_bound = client->node >= 0 && setup_.affinity != ModelSetup::Affinity::kNone;
-  const bool has_lost_session =
+  bool has_lost_session =
       is_bound && (nodes_[client->node].is_out || nodes_[client->node].restarts != client->restarts_seen);
-  const bool is_balanced = !is_bound || nodes_[client->node].is_out;
-  if (is_balanced) {
+  const bool is_by_address = setup_.affinity == ModelSetup::Affinity::kAddress;
+  const bool is_balanced = !is_bound || is_by_address || nodes_[client->node].is_out;
+  if (is_by_address) {
+    uint64_t& address = is_probe ? probe_address_ : client->address;
+    if (address == 0) address = generator_();
+    const int earlier_node = std::exchange(client->node, NodeOfAddress(address));
+    // A client returns to its first node as soon as that serves again, and leaves its session behind.
+    has_lost_session = has_lost_session || (is_bound && client->node != earlier_node);
+  } else if (is_balanced) {
     do {
       client->node = static_cast<int>(balanced_++ % nodes_.size());
     } while (nodes_[client->node].is_out || nodes_[client->node].is_draining);
@@ -196,6 +210,7 @@ void ModelSite::Send(Client* client, bool is_probe) {
   client->last_ms = response.ms;
   const bool is_slow = response.ms >= 1000;
   failed += request.is_updated && !client->is_bot && (response.status >= 300 || response.hangs || is_slow);
+  requests_to_first_node += request.is_updated && !is_probe && client->node == 0;
   const int balancer = is_probe ? 0 : static_cast<int>(generator_() % setup_.balancers);
   v1::LbServerFact* const server = view.load_balancers[BalancerName(balancer)].report.mutable_lb_servers(client->node);
   server->set_current_sessions(server->current_sessions() + 1 + response.repeats);
@@ -206,8 +221,8 @@ void ModelSite::Send(Client* client, bool is_probe) {
   if (is_probe && setup_.tests_health_page) {
     at_node.set_checks(at_node.checks() + 1);
   } else {
-    // Every tenth request of a real client is for the same page as the test traffic.
-    at_node.set_test_path_requests(at_node.test_path_requests() + (is_probe || client->requests % 10 == 0));
+    const bool is_for_test_page = is_probe || client->requests % setup_.requests_per_test_page == 0;
+    at_node.set_test_path_requests(at_node.test_path_requests() + is_for_test_page);
     at_node.set_open_requests(at_node.open_requests() + 1 + response.repeats);
     for (int i = response.hangs || is_slow ? 1 : 0; i <= response.repeats; ++i) CountAtNode(client->node, response);
   }

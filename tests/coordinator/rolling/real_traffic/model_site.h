@@ -47,7 +47,8 @@ struct ModelResponse {
 };
 
 struct ModelSetup {
-  enum class Affinity { kCookie, kStickTable, kNone };
+  // With kAddress, a hash of the client's address selects the node, so all test requests reach the same one.
+  enum class Affinity { kCookie, kStickTable, kNone, kAddress };
 
   uint64_t seed = 1;
   int nodes = 3;
@@ -80,6 +81,8 @@ struct ModelSetup {
   bool tests_health_page = false;
   // Real clients send requests only in this part of all seconds.
   double busy_seconds = 1;
+  // One in so many requests of a real client is for the same page as the test traffic.
+  int requests_per_test_page = 10;
 };
 
 // Prints what the watch waits for, or nothing, for the messages of tests.
@@ -109,6 +112,8 @@ class ModelSite {
   // This counts the requests of clients, not bots, that an updated node has answered with an error, a redirect, only
   // after seconds or not at all.
   int failed = 0;
+  // This counts the requests of clients and bots that the first node has got since its update.
+  int requests_to_first_node = 0;
   // The second node has stayed drained for this long, until the first one was judged.
   int seconds_before_second_stop = 0;
   int lost_test_sessions_per_second = 0;
@@ -124,6 +129,8 @@ class ModelSite {
     bool is_bot = false;
     int requests = 0;
     double last_ms = 0;
+    // This is 0 until the load balancer has needed it.
+    uint64_t address = 0;
   };
   struct Node {
     bool is_draining = false;
@@ -140,6 +147,7 @@ class ModelSite {
   };
 
   double Random();
+  int NodeOfAddress(uint64_t address) const;
   void Send(Client* client, bool is_probe);
   void SendProbeRequests(int count);
   void SendRealRequests();
@@ -164,6 +172,7 @@ class ModelSite {
   bool are_all_down_ = false;
   int bot_requests_due_ = 0;
   std::size_t balanced_ = 0;
+  uint64_t probe_address_ = 0;
   std::size_t probe_requests_ = 0;
   int seconds_ = 0;
 };

@@ -39,13 +39,14 @@ int SeedsFor(const ModelSetup& setup) {
 
 uint64_t SeedOfRun(int run) { return NumberFromEnvironment("MODEL_FIRST_SEED") + run; }
 
-// Adds each site once more with the nodes' own counts. Every second one has the test traffic that `setup` describes.
+// Adds each site once more with the nodes' own counts. Every second one has the test traffic that `setup` describes,
+// unless the site is about clients who request the page of the test traffic.
 std::vector<SiteKind> AlsoCountedByNodes(std::vector<SiteKind> sites) {
   for (std::size_t i = 0, count = sites.size(); i < count; ++i) {
     SiteKind site = sites[i];
     site.name += "_by_nodes";
     site.setup.is_counted_by_nodes = true;
-    site.setup.tests_health_page = i % 2 == 0;
+    site.setup.tests_health_page = i % 2 == 0 && site.setup.requests_per_test_page > 1;
     sites.push_back(std::move(site));
   }
   return sites;
@@ -126,6 +127,20 @@ std::vector<SiteKind> GoodSites() {
        {.requests_per_second = 1, .affinity = Affinity::kNone, .respond = FailsOneInTwoHundred, .busy_seconds = 0.7}},
       {"little_traffic_with_usual_5xx",
        {.requests_per_second = 1, .affinity = Affinity::kNone, .respond = FailsOneInTwenty, .busy_seconds = 0.7}},
+      {"by_address",
+       {.session_requests = 50,
+        .affinity = Affinity::kAddress,
+        .bot_seconds = 0.33,
+        .respond = RefusesLostSessions,
+        .requests_per_test_page = 1}},
+      {"by_address_with_usual_5xx",
+       {.session_requests = 50,
+        .affinity = Affinity::kAddress,
+        .respond = FailsOneInTwenty,
+        .requests_per_test_page = 1}},
+      {"test_page_in_long_visits",
+       {.nodes = 2, .session_requests = 240, .respond = RefusesLostSessions, .requests_per_test_page = 1}},
+      {"test_page_with_usual_5xx", {.session_requests = 20, .respond = FailsOneInTwenty, .requests_per_test_page = 1}},
   };
   for (const int nodes : {3, 8, 16, 32}) {
     const std::string size = std::to_string(nodes);
@@ -230,6 +245,7 @@ std::vector<SiteKind> SitesWithBadRelease() {
                                                           {"302", {.status = 302}},  {"500", {.status = 500}},
                                                           {"hang", {.hangs = true}}, {"slow", {.ms = 3000}}};
   std::vector<SiteKind> sites;
+  std::vector<SiteKind> by_address;
   for (const auto& [name, fault] : faults) {
     ModelSetup setup = {.requests_per_second = 12,
                         .session_requests = 10,
@@ -244,7 +260,11 @@ std::vector<SiteKind> SitesWithBadRelease() {
     sites.back().setup.affinity = Affinity::kNone;
     sites.push_back({name + "_among_bots", setup});
     sites.back().setup.bot_seconds = 0.33;
+    by_address.push_back({name + "_by_address", setup});
+    by_address.back().setup.affinity = Affinity::kAddress;
+    by_address.back().setup.requests_per_test_page = 1;
   }
+  sites.insert(sites.end(), by_address.begin(), by_address.end());
   return sites;
 }
 

@@ -703,6 +703,20 @@ TEST(RealTrafficWatch, WithLongVisitsTheFirstNodeIsJudgedWhileTheSecondIsDrained
   }
 }
 
+TEST(RealTrafficWatch, TestRequestsThatAllReachOneNodeDoNotHideTheClientsOfTheOthers) {
+  for (uint64_t seed = 1; seed <= 12; ++seed) {
+    ModelSite site({.seed = seed,
+                    .requests_per_second = 3,
+                    .session_requests = 10,
+                    .affinity = ModelSetup::Affinity::kAddress,
+                    .is_counted_by_nodes = true,
+                    .requests_per_test_page = 1});
+    site.UpdateNextNode();
+    site.RunSeconds(30);
+    EXPECT_NEAR(site.traffic.real_traffic.at(0).after().requests(), site.requests_to_first_node, 5) << seed;
+  }
+}
+
 TEST(RealTrafficWatch, ACanaryWithoutClientsIsWatchedForTheAnnouncedTime) {
   ModelSite site({.session_requests = 100'000, .bake_seconds = 10});
   site.operation.spec.mutable_rollout()->set_pause_after_canaries(true);
