@@ -90,17 +90,27 @@ std::string Group(const std::string& title, const std::vector<const v1::Finding*
 }
 
 // Those that failed, then those that are unknown.
-std::vector<const v1::Finding*> Open(const v1::CheckReport& report, v1::Severity severity) {
-  std::vector<const v1::Finding*> open;
+// A check without an answer is not listed under its severity, because nothing is known to be wrong.
+std::string HeadingOf(const v1::Finding& finding) {
+  if (finding.passed() != v1::ANSWER_NO && Counts(finding)) return "UNKNOWN";
+  return absl::AsciiStrToUpper(SeverityName(finding.severity()));
+}
+
+std::string OpenGroups(const v1::CheckReport& report, bool colour) {
+  std::vector<std::string> headings = {"FATAL", "WARNING", "UNKNOWN", "INFO"};
+  std::map<std::string, std::vector<const v1::Finding*>> groups;
   for (const bool failed : {true, false}) {
     for (const v1::Finding& finding : report.findings()) {
       const bool is_open = !finding.silenced() && finding.passed() != v1::ANSWER_YES;
-      if (is_open && finding.severity() == severity && (finding.passed() == v1::ANSWER_NO) == failed) {
-        open.push_back(&finding);
-      }
+      if (!is_open || (finding.passed() == v1::ANSWER_NO) != failed) continue;
+      const std::string heading = HeadingOf(finding);
+      if (std::find(headings.begin(), headings.end(), heading) == headings.end()) headings.push_back(heading);
+      groups[heading].push_back(&finding);
     }
   }
-  return open;
+  std::string out;
+  for (const std::string& heading : headings) out += Group(heading, groups[heading], true, colour);
+  return out;
 }
 
 std::string Counted(const v1::CheckReport& report) {
@@ -162,10 +172,7 @@ std::string RenderCheck(const v1::CheckReport& report, bool all, bool colour) {
   std::string out = absl::StrCat("cluster ", Harmless(report.cluster()), ", ", DateTimeText(report.at()), ", in ",
                                  SpanText(report.has_took(), report.took()), ": ", Paint(OverallCell(report), colour),
                                  Counted(report), "\n");
-  for (const v1::Severity severity :
-       {v1::SEVERITY_FATAL, v1::SEVERITY_WARNING, v1::SEVERITY_INFO, v1::SEVERITY_UNSPECIFIED}) {
-    out += Group(absl::AsciiStrToUpper(SeverityName(severity)), Open(report, severity), true, colour);
-  }
+  out += OpenGroups(report, colour);
   // The host from which people ask has no cluster, most likely.
   if (absl::StrContains(out, "pcs ")) out += "\nrun the pcs commands on a cluster node\n";
   std::vector<const v1::Finding*> silenced;

@@ -19,7 +19,8 @@ TEST(CheckViewTest, ShowsPassedChecksLastAndOnlyItsOwnColours) {
   const std::string text = RenderCheck(Report(), true, true);
   ExpectShows(text,
               {"\x1b[1;31mNO\x1b[0m", "\x1b[33munknown\x1b[0m", "\x1b[32myes\x1b[0m", "unit.found", "identity.jdk"});
-  EXPECT_THAT(text, testing::ContainsRegex("FATAL.*ports.stranger.*WARNING.*INFO.*SILENCED.*PASSED.*cluster.quorum"));
+  EXPECT_THAT(text, testing::ContainsRegex(
+                        "FATAL.*ports.stranger.*UNKNOWN.*ports.bound.*INFO.*SILENCED.*PASSED.*cluster.quorum"));
   // The report's own texts contain these escape sequences.
   EXPECT_THAT(text, Not(HasSubstr("\x1b[31m")));
   EXPECT_THAT(text, Not(HasSubstr("\x1b[2J")));
