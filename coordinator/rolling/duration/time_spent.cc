@@ -105,6 +105,12 @@ void AddNodeStates(const Operation& operation, const NodeVisit& visit, StepTimel
                                       : end;
     timeline->Add(SpanLayer::kNodeState, step, state->second, std::min(answers_at, end));
     timeline->Add(SpanLayer::kNodeState, TimedStep::kSettle, answers_at, end);
+    // A drained node that does not stop at once is waiting for the verdict on the first one.
+    const bool awaits_verdict = state->first == v1::NODE_STEP_MAINT && operation.spec.has_rollout() &&
+                                visit.HasReached(v1::NODE_STEP_MAINT) && operation.visits.front().ended_at < end &&
+                                end - visit.Reached(v1::NODE_STEP_MAINT) >= absl::Seconds(1);
+    if (awaits_verdict)
+      timeline->Add(SpanLayer::kWithinState, TimedStep::kBake, visit.Reached(v1::NODE_STEP_MAINT), end);
     if (step == TimedStep::kStop && (operation.policy.runs_task || operation.policy.changes_release())) {
       absl::Time stopped_at = visit.Reached(v1::NODE_STEP_LEAVE);
       for (const auto& [name, other] : visit.others)

@@ -87,6 +87,14 @@ TEST(TimeSpentTest, SmokeTestIsNotBlamedOnTheLoadBalancer) {
   EXPECT_EQ(times[TimedStep::kUndrain], Seconds(1));
 }
 
+TEST(TimeSpentTest, WaitingForTheFirstVerdictIsNotBlamedOnTheLoadBalancer) {
+  Operation operation = Restart({Visit("a", 0, 0), Visit("b", 10, 0)});
+  operation.visits[1].entered[v1::NODE_STEP_MAINT] = operation.visits[1].reached[v1::NODE_STEP_MAINT] = Second(12);
+  auto times = TimeByStep(operation);
+  EXPECT_EQ(times[TimedStep::kDrain], Seconds(5));
+  EXPECT_EQ(times[TimedStep::kBake], Seconds(3));
+}
+
 TEST(TimeSpentTest, WaitingForLatenciesIsBakeTimeEvenIfThatIsZero) {
   Operation operation = Restart({Visit("a", 0, 0), Visit("b", 14, 0)});
   operation.spec.mutable_budget()->set_slower_percent(50);
