@@ -315,7 +315,8 @@ void AdoptAnsweringUrl(const std::vector<std::string>& failures, DescribeResult*
       first.url, result->description.has_traffic() ? " does not work yet (" : " is not used as traffic.url (",
       failures.front(), ")", absl::StartsWith(first.url, "https:") ? "; a private CA needs traffic.authorities" : "")));
   // Jetty's own welcome page answers at "/" even if the application is down, so the context is the safer guess.
-  if (!absl::StrContains(failures.front(), " 404")) ReplaceGuessedPath(first.path, "could not be tried", result);
+  if (absl::StrContains(failures.front(), " 404")) return;
+  ReplaceGuessedPath(first.path, OneLine(absl::StrCat("could not be tried, because ", first.url, " fails")), result);
 }
 
 }  // namespace jettyfleet

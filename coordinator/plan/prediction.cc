@@ -68,6 +68,18 @@ Disruption DisruptionOf(const v1::Action& action, const v1::Prediction& predicti
   return disruption;
 }
 
+void MarkAdoptedUnits(const v1::ClusterDescription& description, const ClusterView& view, v1::Prediction* prediction) {
+  const Instances known = InstancesOf(view);
+  for (v1::PredictedOperation& operation : *prediction->mutable_operations()) {
+    const v1::ResourceDescription* const resource = FindResource(description, PrimitiveOf(operation.resource()));
+    const HostView* const host = ConnectedNode(view, operation.node());
+    if (operation.task() != "start" || resource == nullptr || host == nullptr) continue;
+    const v1::UnitFact* const unit = UnitOf(*host, *resource);
+    const bool is_new = !known.placement.contains(resource->name());
+    if (is_new && unit != nullptr && unit->active_state() == "active") operation.set_task("adopt");
+  }
+}
+
 Instances InstancesOf(const ClusterView& view) {
   Instances instances;
   const std::string dc = QuorateDc(view);

@@ -27,6 +27,10 @@ struct Disruption {
 // unit at boot and changing operations stop nothing by their nature, whether they could be predicted or not.
 Disruption DisruptionOf(const v1::Action& action, const v1::Prediction& prediction, const ClusterView& view);
 
+// Pacemaker's simulation takes a new resource for stopped. The real cluster probes it first, and leaves a unit that it
+// finds active as it is. This renames the predicted start of such a unit to "adopt".
+void MarkAdoptedUnits(const v1::ClusterDescription& description, const ClusterView& view, v1::Prediction* prediction);
+
 // Where every resource's instances run and since when, so that a later look can tell what became of them.
 struct Instances {
   // Primitive id to nodes on which it runs, in whatever role.

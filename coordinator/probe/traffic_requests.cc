@@ -1,7 +1,10 @@
 #include "coordinator/probe/traffic_requests.h"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
+#include <cerrno>
+#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -81,11 +84,21 @@ absl::StatusOr<std::vector<TrafficRequest>> PrepareTrafficRequests(const v1::Tra
   return requests;
 }
 
-absl::Status CheckTrafficCredentials(const v1::ClusterDescription& description, const UrlLogins& logins,
-                                     const std::string& directory) {
+absl::Status CheckAuthoritiesAreReadable(const std::string& file) {
+  if (file.empty() || access(file.c_str(), R_OK) == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("traffic.authorities ", file, ": the coordinator cannot read it (", std::strerror(errno),
+                   "); copy the file to /etc/jettyfleet on the coordinator's host, with the mode 644, and apply a "
+                   "description with that path"));
+}
+
+absl::Status CheckTrafficFiles(const v1::ClusterDescription& description, const UrlLogins& logins,
+                               const std::string& directory) {
   absl::Status status = PrepareTrafficRequests(WithUrlLogin(description.traffic(), logins), directory).status();
+  status.Update(CheckAuthoritiesAreReadable(description.traffic().authorities()));
   for (const v1::ResourceDescription& resource : description.resources()) {
     status.Update(PrepareTrafficRequests(WithUrlLogin(resource.traffic(), logins), directory).status());
+    status.Update(CheckAuthoritiesAreReadable(resource.traffic().authorities()));
   }
   return status;
 }

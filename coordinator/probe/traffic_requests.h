@@ -29,9 +29,12 @@ struct TrafficRequest {
 absl::StatusOr<std::vector<TrafficRequest>> PrepareTrafficRequests(const v1::TrafficDescription& traffic,
                                                                    const std::string& directory);
 
-// Returns the first error that PrepareTrafficRequests has for any traffic of the description.
-absl::Status CheckTrafficCredentials(const v1::ClusterDescription& description, const UrlLogins& logins,
-                                     const std::string& directory = kTrafficCredentialsDirectory);
+// Returns an error that says what to do if the coordinator cannot read `file`, which is that of traffic.authorities.
+absl::Status CheckAuthoritiesAreReadable(const std::string& file);
+
+// Returns the first error that the two functions above have for any traffic of the description.
+absl::Status CheckTrafficFiles(const v1::ClusterDescription& description, const UrlLogins& logins,
+                               const std::string& directory = kTrafficCredentialsDirectory);
 
 }  // namespace jettyfleet
 

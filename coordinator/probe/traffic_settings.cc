@@ -6,6 +6,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "common/proto_time.h"
+#include "coordinator/probe/traffic_requests.h"
 
 namespace jettyfleet {
 namespace {
@@ -51,6 +52,7 @@ std::string FindGroup(const RE2* pattern, const std::string& body) {
 }  // namespace
 
 absl::Status TrustAuthorities(const std::string& file, std::unique_ptr<boost::asio::ssl::context>* tls) {
+  if (absl::Status readable = CheckAuthoritiesAreReadable(file); !readable.ok()) return readable;
   *tls = std::make_unique<boost::asio::ssl::context>(boost::asio::ssl::context::tls_client);
   (*tls)->set_verify_mode(boost::asio::ssl::verify_peer);
   boost::system::error_code error;
@@ -60,9 +62,9 @@ absl::Status TrustAuthorities(const std::string& file, std::unique_ptr<boost::as
     (*tls)->load_verify_file(file, error);
   }
   if (!error) return absl::OkStatus();
-  return absl::InvalidArgumentError(absl::StrCat(
-      "traffic.authorities ", file.empty() ? "(system default)" : file, ": cannot be read as PEM certificates (",
-      error.message(), "); specify a file on the coordinator's host that the coordinator can read"));
+  return absl::InvalidArgumentError(
+      absl::StrCat("traffic.authorities ", file.empty() ? "(system default)" : file,
+                   ": cannot be read as PEM certificates; specify a file that contains 'BEGIN CERTIFICATE'"));
 }
 
 absl::StatusOr<TrafficSettings> CheckTraffic(const v1::TrafficDescription& description,

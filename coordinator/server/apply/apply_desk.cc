@@ -40,9 +40,18 @@ v1::ApplyProgress AsApplyProgress(const v1::RouteProgress& line) {
   return progress;
 }
 
+v1::ApplyProgress RemarkOfApply(absl::string_view text, absl::Time now) {
+  v1::ApplyProgress progress;
+  *progress.mutable_at() = ToProto(now);
+  progress.set_step("remark");
+  progress.set_state(v1::ApplyProgress::STATE_UNCHANGED);
+  progress.set_detail(std::string(text));
+  return progress;
+}
+
 // Each with what Pacemaker is said to do then, or why that is not known.
-void AddSteps(const std::vector<PlanStep>& steps, const v1::ActionResult& result, const ClusterView& view,
-              v1::PlanResponse* response) {
+void AddSteps(const std::vector<PlanStep>& steps, const v1::ActionResult& result,
+              const v1::ClusterDescription& description, const ClusterView& view, v1::PlanResponse* response) {
   for (std::size_t i = 0; i < steps.size(); ++i) {
     v1::PlannedStep* const step = response->add_steps();
     step->set_what(steps[i].what);
@@ -51,6 +60,7 @@ void AddSteps(const std::vector<PlanStep>& steps, const v1::ActionResult& result
     step->set_host(steps[i].host);
     if (static_cast<int>(i) < result.predictions_size()) {
       *step->mutable_prediction() = result.predictions(static_cast<int>(i));
+      MarkAdoptedUnits(description, view, step->mutable_prediction());
       // The agent knows what the CIB says besides, which pcs has to be told again.
       if (!step->prediction().command().empty()) step->set_command(step->prediction().command());
     } else {
@@ -227,6 +237,9 @@ void ApplyDesk::Start(const v1::ApplyRequest& request, const std::string& who, s
   const auto left_servers = std::make_shared<LeftServers>(*registry_.Find(cluster), description);
   order.accept = [this, description, logins = *logins, left_servers, id = order.book.id, stream] {
     if (absl::Status stored = Store(description, logins); !stored.ok()) return stored;
+    if (const absl::Status usable = CheckTrafficFiles(description, logins); !usable.ok()) {
+      stream->Write(RemarkOfApply(usable.message(), clock_.WallNow()));
+    }
     // Before this, a quarantine would take the servers out again.
     left_servers->ReturnToService(agents_, id, [stream](const v1::ApplyProgress& line) { stream->Write(line); });
     return absl::OkStatus();
@@ -313,7 +326,7 @@ void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode
   if (const absl::Status seen = CheckBalancers(description, {}, registry_.BalancersFor(cluster), view); !seen.ok()) {
     response->add_remarks(std::string(seen.message()));
   }
-  if (const absl::Status usable = CheckTrafficCredentials(description, *logins); !usable.ok()) {
+  if (const absl::Status usable = CheckTrafficFiles(description, *logins); !usable.ok()) {
     response->add_remarks(std::string(usable.message()));
   }
   const bool stored = !view.description.cluster().empty();
@@ -330,8 +343,9 @@ void ApplyDesk::FinishPlan(v1::ClusterDescription description, const TasksByNode
   look.set_epoch(view.epoch);
   *look.mutable_timeout() = ToProto(kPredictionPatience);
   for (const PlanStep& step : plan.steps) *look.mutable_predict_actions()->add_actions() = step.action;
-  const auto answered = [this, cluster, steps = std::move(plan.steps), response, done](const v1::ActionResult& result) {
-    AddSteps(steps, result, *registry_.Find(cluster), response);
+  const auto answered = [this, cluster, description, steps = std::move(plan.steps), response,
+                         done](const v1::ActionResult& result) {
+    AddSteps(steps, result, description, *registry_.Find(cluster), response);
     done(absl::OkStatus());
   };
   if (!agents_.Ask(cluster, dc, look, kPredictionPatience, answered)) {

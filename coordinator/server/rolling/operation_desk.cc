@@ -255,7 +255,7 @@ absl::Status OperationDesk::Start(v1::DrillSpec spec, std::string* operation_id)
   if (!claim.ok()) return claim.status();
   FillDefaults(view, &spec);
   if (const absl::Status valid = CheckSpec(view.description, spec); !valid.ok()) return valid;
-  if (absl::Status usable = CheckTrafficCredentials(view.description, view.url_logins); !usable.ok()) return usable;
+  if (absl::Status usable = CheckTrafficFiles(view.description, view.url_logins); !usable.ok()) return usable;
   // A rollback keeps `despite_alerts` of the rollout that it takes back.
   if (spec.rollout().rolls_back().empty()) {
     if (spec.despite_alerts() && (!spec.has_rollout() || spec.why().empty())) {

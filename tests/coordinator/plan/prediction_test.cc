@@ -65,6 +65,21 @@ TEST(DisruptionTest, StoppingWhatHasFailedOrDoesNotRunIsNone) {
   EXPECT_THAT(DisruptionOf(SetCloneMax(), prediction, view).instances, IsEmpty());
 }
 
+TEST(AdoptionTest, OnlyAnActiveUnitOfANewResourceIsAdopted) {
+  ClusterView view = HealthyView();
+  view.nodes["node-02"].report.mutable_units(0)->set_active_state("inactive");
+  const auto tasks = [&view] {
+    v1::Prediction prediction;
+    Expect(&prediction, "start", "web:0", "node-01");
+    Expect(&prediction, "start", "web:1", "node-02");
+    MarkAdoptedUnits(view.description, view, &prediction);
+    return std::vector{prediction.operations(0).task(), prediction.operations(1).task()};
+  };
+  EXPECT_THAT(tasks(), ElementsAre("start", "start"));
+  Dc(&view)->clear_instances();
+  EXPECT_THAT(tasks(), ElementsAre("adopt", "start"));
+}
+
 // A database of somebody else is promoted on node-01, and follows on node-02.
 ClusterView ViewWithDatabase() {
   ClusterView view = HealthyView();

@@ -170,9 +170,7 @@ TEST(DescribedTrafficTest, CredentialsComeFromAPrivateFile) {
   v1::ClusterDescription description;
   v1::TrafficDescription& traffic = *description.add_resources()->mutable_traffic();
   traffic = Traffic("http://lb-01/", "credentials: 'probe'");
-  const auto problem = [&] {
-    return std::string(CheckTrafficCredentials(description, {}, directory.path()).message());
-  };
+  const auto problem = [&] { return std::string(CheckTrafficFiles(description, {}, directory.path()).message()); };
   EXPECT_THAT(problem(), HasSubstr(absl::StrCat("chown jettyfleet ", file)));
   std::ofstream(file) << "token\n";
   chmod(file.c_str(), 0644);
@@ -183,6 +181,17 @@ TEST(DescribedTrafficTest, CredentialsComeFromAPrivateFile) {
   ASSERT_EQ(problem(), "");
   EXPECT_EQ(PrepareTrafficRequests(traffic, directory.path())->front().prepared.headers.at("Authorization"),
             "Bearer token");
+}
+
+TEST(DescribedTrafficTest, AuthoritiesThatCannotBeReadAreNamedWithTheCause) {
+  const TemporaryDirectory directory;
+  const std::string file = absl::StrCat(directory.path(), "/ca.pem");
+  v1::ClusterDescription description;
+  description.mutable_traffic()->set_url("https://lb-01/");
+  description.mutable_traffic()->set_authorities(file);
+  EXPECT_THAT(CheckTrafficFiles(description, {}).message(), HasSubstr("cannot read it (No such file or directory)"));
+  std::ofstream(file) << "any content";
+  EXPECT_TRUE(CheckTrafficFiles(description, {}).ok());
 }
 
 TEST(TrafficCredentialsTest, AFileGoesOnlyToTheHostsThatItNames) {
