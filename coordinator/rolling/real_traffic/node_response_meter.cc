@@ -66,16 +66,14 @@ bool AreResponsesCountedByNodes(const ClusterView& view, const std::string& reso
 }
 
 bool NodeResponseMeter::HaveCountsJustArrived(const ClusterView& view, const std::vector<std::string>& nodes) {
-  absl::Time read_at = absl::InfiniteFuture();
+  std::vector<absl::Time> read_at;
   for (const std::string& node : nodes) {
     const HostView* const host = ConnectedNode(view, node);
     if (host == nullptr) continue;
     if (!host->counts_responses) unusable_counts_ = WhyCountsAreUnusable(*host, nullptr);
-    read_at = std::min(read_at, host->fresh.responses);
+    read_at.push_back(host->fresh.responses);
   }
-  if (read_at == absl::InfiniteFuture()) return false;
-  const absl::Time read_before = std::exchange(read_at_, read_at);
-  return read_at > read_before && read_before != absl::InfinitePast();
+  return rounds_.HasRoundEnded(read_at);
 }
 
 bool NodeResponseMeter::AddCounts(const ClusterView& view, const std::string& resource,

@@ -8,6 +8,7 @@
 
 #include "absl/time/time.h"
 #include "coordinator/fleet/view.h"
+#include "coordinator/rolling/real_traffic/reading_rounds.h"
 #include "coordinator/rolling/real_traffic/traffic_interval.h"
 #include "proto/observation.pb.h"
 
@@ -34,7 +35,7 @@ class NodeResponseMeter {
   std::string Problem() const;
 
  private:
-  absl::Time read_at_ = absl::InfinitePast();
+  ReadingRounds rounds_;
   std::map<std::string, v1::ResponseFact> counts_by_node_;
   std::string unusable_counts_;
   std::string dropped_packets_;

@@ -195,13 +195,11 @@ std::optional<TrafficInterval> TrafficMeter::Read(const ClusterView& view, const
   return interval;
 }
 
-// Only counters that have just arrived fit the probe's counts. Those of the first call may be of any age.
+// Only counters that have just arrived fit the probe's counts.
 bool TrafficMeter::HaveCountersJustArrived(const std::vector<ServerRef>& servers) {
-  if (servers.empty()) return false;
-  absl::Time read_at = absl::InfiniteFuture();
-  for (const ServerRef& server : servers) read_at = std::min(read_at, server.lb->fresh.lb_servers);
-  const absl::Time read_before = std::exchange(counters_read_at_, read_at);
-  return read_at > read_before && read_before != absl::InfinitePast();
+  std::vector<absl::Time> read_at;
+  for (const ServerRef& server : servers) read_at.push_back(server.lb->fresh.lb_servers);
+  return rounds_of_balancers_.HasRoundEnded(read_at);
 }
 
 void TrafficMeter::AddServerCounts(const CountsByServer& before, const std::vector<ServerRef>& servers,

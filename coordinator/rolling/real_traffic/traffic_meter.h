@@ -15,6 +15,7 @@
 #include "coordinator/rolling/real_traffic/node_response_meter.h"
 #include "coordinator/rolling/real_traffic/probe_share.h"
 #include "coordinator/rolling/real_traffic/probe_spread.h"
+#include "coordinator/rolling/real_traffic/reading_rounds.h"
 #include "coordinator/rolling/real_traffic/slow_answers.h"
 #include "coordinator/rolling/real_traffic/traffic_interval.h"
 #include "proto/observation.pb.h"
@@ -57,7 +58,7 @@ class TrafficMeter {
   bool is_counted_by_nodes_ = false;
   NodeResponseMeter node_meter_;
   ProbeSpread probe_spread_;
-  absl::Time counters_read_at_ = absl::InfinitePast();
+  ReadingRounds rounds_of_balancers_;
   absl::Time interval_began_at_ = absl::InfinitePast();
   // These two were read when the present interval began.
   CountsByServer server_counts_;

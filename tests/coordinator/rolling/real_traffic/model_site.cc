@@ -257,12 +257,23 @@ ClusterView ModelSite::ObservedView() const {
     HostView& host = seen.nodes[NodeName(node)];
     host.host = NodeName(node);
     host.connected = host.counts_responses = true;
-    host.fresh.responses = now_;
+    host.fresh.responses = now_ + absl::Microseconds(setup_.do_counts_arrive_one_by_one ? node : 0);
     *host.report.add_responses() = node_counts_[node];
     host.report.mutable_responses(0)->set_resource("shop");
     if (change_node) change_node(&host);
   }
   return seen;
+}
+
+void ModelSite::ShowNodesOneByOne(const ClusterView& seen) {
+  last_seen_.description = seen.description;
+  last_seen_.load_balancers = seen.load_balancers;
+  std::vector<std::string> order = operation.nodes;
+  std::rotate(order.begin(), order.begin() + static_cast<int>(generator_() % order.size()), order.end());
+  for (const std::string& node : order) {
+    last_seen_.nodes[node] = seen.nodes.at(node);
+    if (last_seen_.nodes.size() == order.size()) watch_.Update(operation, last_seen_, now_, &traffic);
+  }
 }
 
 void ModelSite::FinishSlowRequests() {
@@ -338,6 +349,7 @@ void ModelSite::RunSecond() {
   for (auto& [name, balancer] : view.load_balancers) balancer.fresh.lb_servers = now_;
   const ClusterView seen = ObservedView();
   SendProbeRequests(late);
+  if (setup_.do_counts_arrive_one_by_one) ShowNodesOneByOne(seen);
   watch_.Update(operation, seen, now_, &traffic);
 }
 

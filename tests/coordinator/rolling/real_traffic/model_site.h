@@ -83,6 +83,8 @@ struct ModelSetup {
   double busy_seconds = 1;
   // One in so many requests of a real client is for the same page as the test traffic.
   int requests_per_test_page = 10;
+  // The watch sees each node's counts as they arrive, while those of the other nodes are still a second old.
+  bool do_counts_arrive_one_by_one = false;
 };
 
 // Prints what the watch waits for, or nothing, for the messages of tests.
@@ -155,6 +157,7 @@ class ModelSite {
   void RunSecond();
   void SetOut(int node, bool is_out);
   void CountAtNode(int node, const ModelResponse& response);
+  void ShowNodesOneByOne(const ClusterView& seen);
   ClusterView ObservedView() const;
 
   const ModelSetup setup_;
@@ -169,6 +172,7 @@ class ModelSite {
   std::vector<std::vector<uint64_t>> time_sums_;
   std::vector<SlowRequest> slow_requests_;
   std::vector<v1::ResponseFact> node_counts_;
+  ClusterView last_seen_;
   bool are_all_down_ = false;
   int bot_requests_due_ = 0;
   std::size_t balanced_ = 0;

@@ -300,8 +300,10 @@ TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
   }
   EXPECT_LE(harmed[seeds / 2], is_masked ? 12 : 8);
   if (!is_masked) {
-    // Without affinity, a node gets its full share at once, while its slow responses do not count yet.
-    EXPECT_LE(harmed[seeds * 9 / 10], absl::StartsWith(GetParam().name, "slow_without_affinity") ? 12 : 10);
+    // Without cookies, a node gets its full share at once, while its slow responses do not count yet.
+    const bool is_slow_at_once = absl::StartsWith(GetParam().name, "slow_") &&
+                                 (setup.affinity == Affinity::kNone || setup.affinity == Affinity::kAddress);
+    EXPECT_LE(harmed[seeds * 9 / 10], is_slow_at_once ? 12 : 10);
   }
 }
 

@@ -710,7 +710,8 @@ TEST(RealTrafficWatch, TestRequestsThatAllReachOneNodeDoNotHideTheClientsOfTheOt
                     .session_requests = 10,
                     .affinity = ModelSetup::Affinity::kAddress,
                     .is_counted_by_nodes = true,
-                    .requests_per_test_page = 1});
+                    .requests_per_test_page = 1,
+                    .do_counts_arrive_one_by_one = seed % 2 == 0});
     site.UpdateNextNode();
     site.RunSeconds(30);
     EXPECT_NEAR(site.traffic.real_traffic.at(0).after().requests(), site.requests_to_first_node, 5) << seed;
