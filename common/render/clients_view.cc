@@ -35,7 +35,8 @@ bool HasNotableOpenRequests(const v1::ApplicationStatus& application) {
 
 // A load balancer that does not count requests cannot tell them from idle connections.
 std::string OpenRequestsText(const v1::ApplicationStatus& application) {
-  return Count(application.open_requests(), application.has_recent_requests() ? "open request" : "open connection");
+  if (application.has_recent_requests()) return Count(application.open_requests(), "open request");
+  return absl::StrCat(Count(application.open_requests(), "open connection"), " to the nodes (busy or idle)");
 }
 
 }  // namespace

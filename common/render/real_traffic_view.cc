@@ -175,7 +175,9 @@ std::string WhatClientsHaveTried(const v1::OperationReport& report) {
                         IsCountedByNodes(report) ? ", unless by the page in health.path, whose requests are not counted"
                                                  : "; only test requests were seen");
   }
-  return absl::StrCat(subject, " answered ", Count(requests, "client request"),
+  // The nodes cannot tell test requests from those of clients for the same page, so their part is an estimate.
+  const bool is_estimate = IsCountedByNodes(report) && report.traffic().requests() > 0;
+  return absl::StrCat(subject, " answered ", is_estimate ? "about " : "", Count(requests, "client request"),
                       errors == 0 ? "" : absl::StrCat(", ", errors, " of them with 5xx"));
 }
 
@@ -186,7 +188,9 @@ std::vector<std::string> RealTrafficNotes(const v1::OperationReport& report) {
   if (!IsCountedByNodes(report)) {
     notes.push_back(NoteOnTotals(report.clients()));
   } else if (!RealTrafficTable(report).empty()) {
-    notes.emplace_back("the nodes' agents have counted these requests, without those for the health page");
+    notes.emplace_back(
+        "the nodes' agents have counted these requests, without those for the health page; "
+        "the part of the test traffic is estimated");
   }
   notes.push_back(NoteOnCutConnections(report));
   std::erase(notes, "");

@@ -148,7 +148,9 @@ Verdict Reach(const CheckInput& input) {
     const v1::VerifyFinding finding = JudgeReach(look.question, look.reach, look.counted, look.arrivals);
     verdict.evidence.emplace_back(look.question.traffic.url(), finding.detail());
     verdict.passed = Both(verdict.passed, finding.passed());
-    if (!look.reach.usable.ok()) verdict.remedy = "no test request was sent; remove the cause that is named above";
+    if (!look.reach.usable.ok() || look.reach.untrusted > 0 || look.reach.limited > 0) {
+      verdict.remedy = "the test requests do not reach the application; remove the cause that is named above";
+    }
   }
   verdict.summary = verdict.passed == v1::ANSWER_YES  ? "every node answers through every load balancer"
                     : verdict.passed == v1::ANSWER_NO ? "not every node answers through every load balancer"
