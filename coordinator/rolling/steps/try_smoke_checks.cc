@@ -106,6 +106,12 @@ std::optional<SmokeTestPlan> PlanTrial(const Operation& operation, const Cluster
   return plan;
 }
 
+// An agent of 0.3 knows no front pages, and refuses a test that has nothing else. Agents have loaded front pages for as
+// long as they have counted responses.
+bool CanRun(const SmokeTestPlan& plan, const HostView& host) {
+  return host.counts_responses || !plan.test.requests().empty() || !plan.test.program().empty();
+}
+
 StepResult TryApplication(const Application& application, StepContext* context) {
   const std::string& resource = application.resource->name();
   const std::optional<SmokeTestPlan> plan = PlanTrial(context->op, context->view, resource);
@@ -118,6 +124,7 @@ StepResult TryApplication(const Application& application, StepContext* context) 
   StepResult all = StepResult::Done();
   std::vector<const IssuedAction*> trials;
   for (const std::string& node : nodes.tried) {
+    if (!CanRun(*plan, context->view.nodes.at(node))) continue;
     all.Merge(RunTrial(node, *plan, context));
     trials.push_back(trial_on(node));
   }

@@ -87,7 +87,7 @@ TEST(RealTrafficWatch, ANodeHasNoMoreErrorsThanRequests) {
   const Report& report = site.traffic.real_traffic.at(0);
   EXPECT_EQ(report.verdict(), Report::VERDICT_WORSE);
   EXPECT_GT(report.after().status_5xx(), 0);
-  EXPECT_LE(report.after().status_5xx(), report.after().requests());
+  EXPECT_LE(report.after().status_5xx(), site.requests_to_first_node);
 }
 
 TEST(RealTrafficWatch, AFaultIsFoundAcrossBalancersAndReloads) {

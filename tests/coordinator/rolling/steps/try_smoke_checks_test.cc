@@ -23,6 +23,15 @@ TEST(TrySmokeChecksTest, TriesTheTestOnAllNodesAtOnce) {
             "act d-1/node-03/trial-web/7.1 on node-03\n");
 }
 
+TEST(TrySmokeChecksTest, SendsFrontPagesAloneOnlyToAgentsThatKnowThem) {
+  Situation site = SiteWithSmokeTest(kNow);
+  site.description.mutable_resources(0)->clear_smoke_test();
+  site.description.clear_traffic();
+  site.nodes["node-02"].counts_responses = true;
+  EXPECT_EQ(RunStep(kTrySmokeChecksStep, WithSmokeTest(PlannedOnly()), site, kNow).decided,
+            "act d-1/node-02/trial-web/7.1 on node-02\n");
+}
+
 TEST(TrySmokeChecksTest, RefusesOnlyATestThatPassesNowhere) {
   EXPECT_EQ(RunAfterTrials(false, false).result.code(), v1::RESULT_CODE_SMOKE_TEST_FAILED_BEFORE_CHANGE);
   EXPECT_TRUE(RunAfterTrials(false, true).result.done());
