@@ -173,6 +173,7 @@ std::string TaskResultText(const v1::MaintenanceFact& task) {
                                                                 : "",
                           in);
     case v1::MaintenanceFact::RESULT_NOTHING_TO_DO:
+      if (task.rebooted() && task.task() == "reboot") return "rebooted";
       return absl::StrCat(task.task(), " had nothing to do", task.rebooted() ? ", rebooted" : "");
     case v1::MaintenanceFact::RESULT_FAILED:
       return absl::StrCat(task.task(), " FAILED", in);

@@ -45,7 +45,7 @@ const char* ExplainLostSessions(const Operation& operation, const ClusterView& v
                          resource->sessions().store() != v1::SessionsDescription::STORE_MEMORY;
   return has_store ? "The description names a session store; check that every node could reach it"
                    : "Without a session store, Jetty keeps sessions in memory, so they are lost when their node "
-                     "leaves, even if no request fails";
+                     "leaves, and all the time if the load balancer has no affinity, even if no request fails";
 }
 
 void RemarkOnTestTraffic(const Operation& operation, const ClusterView& view, const v1::TrafficSummary& traffic,
