@@ -12,7 +12,7 @@ from year_site import Site
 EVENTS_IN_A_YEAR = 40
 # It prints a daemon's private memory in kB, its open files, and the kB of its files.
 USAGE = """pid=$(systemctl show -P MainPID $0); awk '/RssAnon/ {print $2}' /proc/$pid/status; ls /proc/$pid/fd | wc -l
-    du -skc /var/lib/$0 /var/lib/jettyfleet-releases /var/lib/jetty9/.jettyfleet /opt 2>/dev/null |
+    du -skc /var/lib/$0 /var/lib/jettyfleet-releases $1/.jettyfleet /opt 2>/dev/null |
     tail -n 1 | cut -f1"""
 # These are the amounts by which the second half of the year may exceed the first, beyond a quarter.
 TOLERANCE = {"memory in kB": 2048, "open files": 8, "disk in kB": 1024}
@@ -30,8 +30,9 @@ def _sequence(draw, length):
 
 def _usage(lab):
     units = {"ops-01": "jettyfleet-coordinator", **dict.fromkeys([*lab.nodes, "lb-01"], "jettyfleet-agent")}
+    base = lab.settings.places.jetty_base
     return {(host, what): int(amount) for host, unit in units.items()
-            for what, amount in zip(TOLERANCE, lab.must(host, "sh", "-c", USAGE, unit).split(), strict=True)}
+            for what, amount in zip(TOLERANCE, lab.must(host, "sh", "-c", USAGE, unit, base).split(), strict=True)}
 
 
 def _check_that_usage_levels_off(samples):

@@ -147,8 +147,9 @@ def database_outage(site, draw):
 
 
 def full_disk(site, draw):
-    node, filler = draw.choice(site.lab.nodes), "/var/lib/jetty9/filler"
-    site.lab.must(node, "sh", "-c", f"fallocate -l $(df --output=avail -B1 /var/lib/jetty9 | tail -n 1) {filler}")
+    base = site.lab.settings.places.jetty_base
+    node, filler = draw.choice(site.lab.nodes), f"{base}/filler"
+    site.lab.must(node, "sh", "-c", f"fallocate -l $(df --output=avail -B1 {base} | tail -n 1) {filler}")
     refused = site.lab.jettyfleet("deploy", site.build("counter")[1], timeout=600)
     site.lab.must(node, "rm", filler)
     check(refused.code == 4 and node in refused.out + refused.err, str(refused))

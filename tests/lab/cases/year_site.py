@@ -38,9 +38,13 @@ class Site:
         self.lab = lab
         self._releases = 0
         self._documents = []
+        context = CONTEXT.replace("jetty.webapp", "jetty.ee10.webapp") if lab.settings.jetty == "12" else CONTEXT
         for node in lab.nodes:
             lab.must(node, "sh", "-ec", INSTALL)
-            lab.write(node, f"{lab.settings.places.jetty_base}/webapps/docs.xml", CONTEXT)
+            lab.write(node, f"{lab.settings.places.jetty_base}/webapps/docs.xml", context)
+        if lab.settings.jetty == "12":
+            # Unlike Debian's Jetty 9.4, it looks for new applications only when it starts.
+            self.succeeds("restart")
         text = examples.with_smoke_test(lab.must("ops-01", "cat", "/root/cluster.yaml"))
         for old, new in {"counter.war]": f"counter.war, {TREE}]",
                          "paths: {": f"paths: {{links: {{{TREE}/WEB-INF/data: {DOCUMENTS}}}, ",

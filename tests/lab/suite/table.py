@@ -19,6 +19,9 @@ APPLY = "main_job.test_apply_*"
 EVICT = "main_job.test_full_evict_*"
 EVERY_SCENARIO = "scenarios.test_full_every_scenario_on_one_node"
 ROLLOUTS = ["rollouts.test_every_node_serves_*", "rollouts.test_a_war_that_does_not_deploy_*"]
+# The power cut replaces the directory of Jetty's settings with a disk of its own, so it needs them apart from the WAR.
+CONFIGURATIONS = ["configuration.test_what_*", "configuration.test_an_archive_*", "configuration.test_full_a_jetty_*",
+                  "configuration.test_full_a_rollback_*", "configuration.test_full_what_*"]
 PLAIN_MODULES = """
     access advice alerts apply_faults authority bad_input bad_nights before_clients by_hand chance check_port checks
     clients clocks configuration defaults deploy drivers dying everyday faults fronts guides half_made kills
@@ -39,7 +42,7 @@ SHAPES = [
     Shape("five-nodes", "--nodes 5", ["dying.*"]),
     Shape("debian-13", "--debian trixie",
           ["main_job.*", EVERY_SCENARIO, *ROLLOUTS, "rollouts.test_full_a_node_that_was_off_*"]),
-    Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT, *ROLLOUTS], labs=1),
+    Shape("jetty-12", "--debian trixie --jetty 12", [APPLY, EVICT, *ROLLOUTS, *CONFIGURATIONS], labs=1),
     Shape("jetty-12-jdbc", "--debian trixie --jetty 12 --sessions jdbc", ["sessions.*", EVERY_SCENARIO], labs=1),
     Shape("enterprise", "--family enterprise", ["enterprise.*"]),
     # No other test can use the lab after the one test of each of the following rows, up to the years.
@@ -54,6 +57,7 @@ SHAPES = [
     Shape("dead-node", "--shape spare", ["node_changes.test_full_three_nodes_become_two_after_*"]),
     Shape("sbd", "--shape spare", ["node_changes.test_full_a_replaced_node_gets_sbd"]),
     *(Shape(f"year-{seed}", "--sessions jdbc", [f"year.test_full_seed_{seed}"], labs=1) for seed in range(1, 5)),
+    Shape("year-jetty-12", "--debian trixie --jetty 12 --sessions jdbc", ["year.test_full_seed_1"], labs=1),
     Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
     Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
     Shape("selinux", "--machine node-03 --selinux", ["machines.*_gets_a_release"], labs=1),
