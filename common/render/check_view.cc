@@ -89,7 +89,6 @@ std::string Group(const std::string& title, const std::vector<const v1::Finding*
   return out;
 }
 
-// Those that failed, then those that are unknown.
 // A check without an answer is not listed under its severity, because nothing is known to be wrong.
 std::string HeadingOf(const v1::Finding& finding) {
   if (finding.passed() != v1::ANSWER_NO && Counts(finding)) return "UNKNOWN";
