@@ -95,6 +95,24 @@ TimedStep TimedStepOfState(v1::NodeStep state, const Policy& policy) {
   }
 }
 
+// The second group of nodes may wait for the verdict on the first one, between the end of its last drain and `end`.
+// A shorter time than a second is that of recording the next step.
+void AddWaitForFirstVerdict(const Operation& operation, const NodeVisit& visit, absl::Time end,
+                            StepTimeline* timeline) {
+  if (!operation.spec.has_rollout() || operation.policy.is_urgent) return;
+  std::set<std::string> earlier_groups;
+  absl::Time drained_at = absl::InfinitePast();
+  for (const NodeVisit& other : operation.visits) {
+    if (other.Group() == visit.Group()) {
+      drained_at = std::max(drained_at, other.Reached(v1::NODE_STEP_MAINT));
+    } else if (other.ended && other.ended_at < end) {
+      earlier_groups.insert(other.Group());
+    }
+  }
+  if (earlier_groups.size() != 1 || end - drained_at < absl::Seconds(1)) return;
+  timeline->Add(SpanLayer::kWithinState, TimedStep::kBake, drained_at, end);
+}
+
 void AddNodeStates(const Operation& operation, const NodeVisit& visit, StepTimeline* timeline) {
   for (auto state = visit.entered.begin(); state != visit.entered.end(); ++state) {
     const absl::Time end = std::next(state) == visit.entered.end() ? visit.ended_at : std::next(state)->second;
@@ -105,12 +123,7 @@ void AddNodeStates(const Operation& operation, const NodeVisit& visit, StepTimel
                                       : end;
     timeline->Add(SpanLayer::kNodeState, step, state->second, std::min(answers_at, end));
     timeline->Add(SpanLayer::kNodeState, TimedStep::kSettle, answers_at, end);
-    // A drained node that does not stop at once is waiting for the verdict on the first one.
-    const bool awaits_verdict = state->first == v1::NODE_STEP_MAINT && operation.spec.has_rollout() &&
-                                visit.HasReached(v1::NODE_STEP_MAINT) && operation.visits.front().ended_at < end &&
-                                end - visit.Reached(v1::NODE_STEP_MAINT) >= absl::Seconds(1);
-    if (awaits_verdict)
-      timeline->Add(SpanLayer::kWithinState, TimedStep::kBake, visit.Reached(v1::NODE_STEP_MAINT), end);
+    if (state->first == v1::NODE_STEP_MAINT) AddWaitForFirstVerdict(operation, visit, end, timeline);
     if (step == TimedStep::kStop && (operation.policy.runs_task || operation.policy.changes_release())) {
       absl::Time stopped_at = visit.Reached(v1::NODE_STEP_LEAVE);
       for (const auto& [name, other] : visit.others)

@@ -95,6 +95,15 @@ TEST(TimeSpentTest, WaitingForTheFirstVerdictIsNotBlamedOnTheLoadBalancer) {
   EXPECT_EQ(times[TimedStep::kBake], Seconds(3));
 }
 
+TEST(TimeSpentTest, WaitingForTheDrainOfAnotherNodeInTheGroupIsNoBakeTime) {
+  Operation operation = Restart({Visit("a", 0, 0), Visit("b", 10, 0), Visit("c", 10, 0)});
+  operation.visits[2].along_with = "b";
+  operation.visits[1].entered[v1::NODE_STEP_MAINT] = operation.visits[1].reached[v1::NODE_STEP_MAINT] = Second(12);
+  operation.visits[2].entered[v1::NODE_STEP_MAINT] = Second(12);
+  operation.visits[2].reached[v1::NODE_STEP_MAINT] = Second(15);
+  EXPECT_EQ(TimeByStep(operation)[TimedStep::kBake], Seconds(0));
+}
+
 TEST(TimeSpentTest, WaitingForLatenciesIsBakeTimeEvenIfThatIsZero) {
   Operation operation = Restart({Visit("a", 0, 0), Visit("b", 14, 0)});
   operation.spec.mutable_budget()->set_slower_percent(50);
