@@ -95,4 +95,7 @@ def test_full_seed_4(lab):
 def test_full_behind_nginx(lab):
     with drivers.behind(lab, "nginx"):
         web_servers.start_at_boot(lab)
+        # The nodes do not count requests for the health page, so it must not be the page that the clients use.
+        lab.must("ops-01", "sed", "-i", "-e", "s|path: /counter/,|path: /counter/index.jsp,|",
+                 "-e", "s|^  url: .*/counter/$|&index.jsp|", drivers.DESCRIPTION)
         _live_a_year(lab, 5, drivers.DESCRIPTION)
