@@ -63,7 +63,8 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
           [spec](const std::vector<std::string>& nodes) {
             for (const std::string& node : nodes) spec->add_nodes(node);
           },
-          "Only this node; may be repeated (default: all nodes that run an instance, the DC last)")
+          "Only this node; may be repeated (default: all nodes that run an instance, and for a task the others too; "
+          "the DC last)")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows may be the cluster
   start.add_flag_callback(
@@ -131,14 +132,14 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
         spec->mutable_budget()->set_lost_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Maximum number of lost sessions (default: no limit, only reported)");
+      "Maximum number of lost sessions (default: no limit, but 0 with --budget-regressed)");
   start.add_option_function<uint32_t>(
       "--budget-regressed",
       [spec](uint32_t value) {
         spec->mutable_budget()->set_regressed_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Maximum number of sessions that may revert to an older state (default: no limit, only reported)");
+      "Maximum number of sessions that may revert to an older state (default: no limit, but 0 with --budget-lost)");
   AddDurationOption(
       start, "--budget-gap", "Maximum time during which test traffic gets no response (default: no limit)",
       [spec](absl::Duration value) {
