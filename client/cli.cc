@@ -36,7 +36,7 @@ constexpr char kFooter[] =
     "Exit status: 0 yes or success; 1 no, failed or unknown; 2 usage error; 3 coordinator unreachable or access "
     "denied; 4 refused.\n";
 
-constexpr char kWhichCluster[] = "The cluster's name; optional if there is only one";
+constexpr char kWhichCluster[] = "The cluster, if there are several";
 
 // Reads a command line into `settings`, a command and its arguments. CLI11 reports by exceptions; they end in Parse.
 class CommandLine {
@@ -241,7 +241,7 @@ class CommandLine {
                     "The coordinator's HOST:PORT; a comma-separated list is tried in order")
         ->capture_default_str();
     app_.add_option("--certs", settings_.certs,
-                    "Directory with ca.pem, cert.pem and key.pem, unless JETTYFLEET_CREDENTIALS is set")
+                    "Directory with ca.pem, cert.pem and key.pem; if given, it overrides JETTYFLEET_CREDENTIALS")
         ->capture_default_str();
     app_.add_flag("--insecure", settings_.insecure, "Connect without TLS (loopback addresses only)");
     const Choices<Output> outputs = {{"text", Output::kTable},
@@ -275,7 +275,7 @@ class CommandLine {
 
   CLI::App* AddAboutDrill(CLI::App& drill, const char* name, const char* what, Command run) {
     CLI::App* const command = Add(drill, name, what, run);
-    command->add_option("id", given_.id, "The drill's id (default: the running or newest one)");
+    command->add_option("id", given_.id, "The drill's id (default: the cluster's latest operation)");
     AddClusterOption(command);
     return command;
   }
@@ -325,8 +325,9 @@ class CommandLine {
 
   void AddEverydayCommands() {
     const auto deploy = [this](Session& session, const Arguments& given) { return RunDeploy(session, given, deploy_); };
-    AddDeployOptions(*Add(app_, "deploy", "Deploy a release to every node, and roll it back if it fails", deploy),
-                     &given_, &deploy_);
+    AddDeployOptions(
+        *Add(app_, "deploy", "Deploy a release node by node, and roll it back if it proves faulty", deploy), &given_,
+        &deploy_);
     const auto back = [this](Session& session, const Arguments& given) { return RunRollback(session, given, deploy_); };
     AddRollbackOptions(*Add(app_, "rollback", "Roll back to the previous release", back), &given_, &deploy_);
     const auto patch = [this](Session& session, const Arguments& given) { return RunPatch(session, given, deploy_); };
@@ -390,7 +391,7 @@ class CommandLine {
         "Only events since this time: a UTC date or time ('2027-01-07 08:00'), or a duration before now (2h, 2d)");
     events
         ->add_option("--last", given_.events.last,
-                     "Show only this many of the most recent events (default on a terminal: 50)")
+                     "Show only this many of the most recent events (default on a terminal, without --since: 50)")
         ->check(CLI::Range(1, 10'000));
     events->add_flag(
         "--details", given_.events.details,
@@ -501,13 +502,15 @@ class CommandLine {
   void AddUndo() {
     CLI::App* const abort =
         Add(app_, "abort",
-            "Stop an operation and put its nodes back in service; to stop a deployment, prefer 'rollback'", RunAbort);
+            "Stop an operation and put its healthy nodes back in service; to stop a deployment, prefer 'rollback'",
+            RunAbort);
     abort->add_option("id", given_.id,
                       "The operation's id, as shown by status (default: the running drill or rollout)");
     AddClusterOption(abort);
     AddWhy(abort, true);
     CLI::App* const restore = AddAboutCluster(
-        app_, "restore", "Undo every ban, standby, drain and fault that jettyfleet has set", RunRestore);
+        app_, "restore", "Undo jettyfleet's bans, standbys, drains and faults, except quarantines and 'node out'",
+        RunRestore);
     AddWhy(restore, false);
     CLI::App* const takeover = AddAboutCluster(
         app_, "takeover",
@@ -523,7 +526,7 @@ class CommandLine {
         node, "out", "Drain a node and stop its cluster services so that you can power it off; undo with 'node back'",
         RunNodeOut);
     AddDurationOption(
-        *out, "--for", "Expected duration of the work, such as 4h; the node's alerts are silenced for this long",
+        *out, "--for", "Expected duration of the work, such as 4h; the silences of notify.conf last this long",
         [this](absl::Duration time) { given_.out_for = time; }, BareNumber::kRefused)
         ->required();
     AddWait(out);
@@ -539,10 +542,11 @@ class CommandLine {
     CLI::App& drill = AddFamily(app_, "drill", "Failover drills: take nodes out one by one and bring them back");
     AddDrillStart(AddAboutCluster(drill, "start", "Start a drill and follow it", RunDrillStart));
     AddLocal(drill, "scenarios", "List the drill scenarios; needs no coordinator", RunDrillScenarios);
-    AddAboutCluster(drill, "list", "List the drills of all clusters", RunDrillList);
+    AddAboutCluster(drill, "list", "List the newest 200 drills and rollouts", RunDrillList);
     AddShowOptions(AddAboutDrill(drill, "show", "Show a drill's progress, node by node", RunDrillShow));
     AddAboutDrill(drill, "watch", "Follow a drill to its end", RunDrillWatch);
-    AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and put its nodes back in service", RunDrillAbort), true);
+    AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and put its healthy nodes back in service", RunDrillAbort),
+           true);
     html_.push_back(AddAboutDrill(drill, "report", "Show how long each step of a drill took, and the client impact",
                                   RunDrillReport));
     CLI::App* const compare = Add(drill, "compare", "Compare a drill with an earlier one", RunDrillCompare);
@@ -620,17 +624,21 @@ class CommandLine {
                       "Maximum time the node stays out of service, even if jettyfleet is down (default 30m)",
                       [times](absl::Duration lease) { *times->mutable_lease() = ToProto(lease); });
     AddDurationOption(*drain, "--deadline",
-                      "Maximum time to wait for connections to close (default 30s, or longer with --min and --idle)",
+                      "Maximum time to drain; open connections then get up to 30s more (default 30s, or longer with "
+                      "--min and --idle)",
                       [times](absl::Duration deadline) { *times->mutable_deadline() = ToProto(deadline); });
     AddDurationOption(*drain, "--min", "Minimum time to drain, even if no connection is open",
                       [times](absl::Duration least) { *times->mutable_min() = ToProto(least); });
-    AddDurationOption(*drain, "--idle", "Drain until the server has received no request for this long",
+    AddDurationOption(*drain, "--idle",
+                      "Drain until the server has received no request for this long; not with nginx or a check port",
                       [times](absl::Duration idle) { *times->mutable_idle() = ToProto(idle); });
 
-    AddAboutNode(route, "restore", "Put a node back in service on every load balancer", RunRouteRestore);
-    AddRouteShift(Add(route, "shift",
-                      "Put drained nodes back in service step by step, starting with a small share of traffic",
-                      RunRouteShift));
+    AddAboutNode(route, "restore", "Put a drained node back in service on every load balancer, if it is healthy",
+                 RunRouteRestore);
+    AddRouteShift(
+        Add(route, "shift",
+            "Put drained nodes back in service step by step, starting with a small share of traffic (HAProxy only)",
+            RunRouteShift));
   }
 
   void AddRouteShift(CLI::App* shift) {
@@ -687,7 +695,7 @@ class CommandLine {
     AddDetach(start);
     AddWait(start);
     start->add_flag("--dry-run", given_.dry_run, "Show the order in which nodes would be updated, and change nothing");
-    AddAboutCluster(rollout, "list", "List the rollouts of all clusters", RunRolloutList);
+    AddAboutCluster(rollout, "list", "List the newest 200 rollouts", RunRolloutList);
     AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
     AddShowOptions(AddAboutRollout(rollout, "show", "Show a rollout's progress, node by node", RunDrillShow));
     html_.push_back(
@@ -729,7 +737,7 @@ class CommandLine {
         ->required();
     backup->add_flag("--all", given_.is_full_backup,
                      "Save the archives, settings and certificates too; run this as root on the coordinator's host. "
-                     "The directory keeps the newest 30 backups");
+                     "The directory keeps up to 30 backups");
     CLI::App* const restore =
         AddLocal(app_, "restore-backup",
                  "Restore the coordinator from a backup; stop the coordinator first, and run this on its host",

@@ -39,8 +39,8 @@ void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
     *other = scenario.second;
   };
   const char* const what =
-      "How each node is taken out of service (see 'jettyfleet drill scenarios'). Use 'all' to run every scenario in "
-      "turn, or 'coordinator' to move jettyfleet's coordinator to its other host";
+      "How each node is taken out of service (see 'jettyfleet drill scenarios'). Use 'all' to run the allowed "
+      "scenarios in turn, or 'coordinator' to move jettyfleet's coordinator to its other host";
   AddChoiceOption(start, "--scenario", what, scenarios, choose)->required();
   start.add_flag_callback(
       "--allow-fencing", [spec] { spec->set_allow_fencing(true); },
@@ -84,12 +84,13 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
 
 void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
   AddDurationOption(start, "--lease",
-                    "Maximum time a node is held out of service, even if jettyfleet is down (default 3m, or longer "
-                    "if draining, stopping and starting may need more time; 2m for an injected fault)",
+                    "Maximum time a node is held out of service, even if jettyfleet is down; a task or quarantine "
+                    "extends it (default 3m, or longer if draining, stopping and starting may need more time; at least "
+                    "2m for an injected fault, 30m for a task)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
   AddDurationOption(start, "--drain-deadline",
-                    "Maximum time for each of the two phases of a drain; open requests get twice this time to finish "
-                    "(default 20s, or longer with --drain-min and --drain-idle)",
+                    "Maximum time for each of the two phases of a drain; open requests get up to twice this time to "
+                    "finish (default 20s, or longer with --drain-min and --drain-idle)",
                     [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
@@ -121,7 +122,7 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
       "Maximum number of extra errors for real clients, on top of their normal error rate, as counted by HAProxy "
-      "(default: 20; not checked in drills of unplanned failures)");
+      "(default: 20, counted in a rollout as for --budget-failed; no limit in drills of unplanned failures)");
   start.add_option_function<uint32_t>(
       "--budget-cut-connections", [spec](uint32_t value) { spec->mutable_budget()->set_cut_connections(value); },
       "Maximum number of connections, such as WebSockets, that may be cut because they are still open when the drain "
@@ -246,8 +247,8 @@ void AddSlower(CLI::App& command, v1::DrillSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--budget-slower", [spec](uint32_t percent) { spec->mutable_budget()->set_slower_percent(percent); },
-          "How much slower than the others an updated node may stay, in percent; 0 disables the check "
-          "(default 50)")
+          "How much slower than the others an updated node may stay, in percent; 0 disables the check (default 50 in "
+          "deployments)")
       ->check(CLI::Range(0, 10'000));
 }
 
@@ -255,8 +256,9 @@ void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
-          "Maximum number of clusters to process in parallel (default 10). Running and failed clusters together "
-          "never exceed --max-failed, so clusters go one by one unless you raise that too")
+          "Maximum number of clusters to process in parallel (default 10). Running and failed clusters together never "
+          "exceed --max-failed, so clusters go one by one unless you raise that too. With -l alone, a rollout starts "
+          "on all clusters at once")
       ->check(CLI::Range(1, 1000));
   command
       .add_option_function<uint32_t>(
@@ -271,7 +273,8 @@ void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
           "--waves",
           [spec](const std::vector<std::string>& waves) { spec->mutable_waves()->Assign(waves.begin(), waves.end()); },
           "Update the clusters in waves, given as cumulative counts or percentages (1,10%,100%) or as labels "
-          "(ring=early). Each wave starts when the previous one has passed. Without -l, all clusters are included")
+          "(ring=early). Each wave starts after the previous one. Without -l, all clusters are candidates; those in no "
+          "wave are left out")
       ->delimiter(',')
       ->allow_extra_args(false);
   AddDurationOption(command, "--wave-bake",
@@ -301,7 +304,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
       "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
-      "Pause once the canaries are serving (default: one canary), until you repeat the command with --continue");
+      "Pause once the canaries are serving (default: one canary), until 'deploy --continue' or 'rollout resume'");
   command
       .add_flag_callback(
           "--no-canary", [spec] { spec->mutable_rollout()->set_without_canaries(true); },
@@ -319,19 +322,19 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
                     "and the last node, and after the others until the change has been seen to work; 2m after each "
                     "with alerts.stop_on)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
-  AddDurationOption(command, "--start-deadline",
-                    "How long an application may give no answer, or its own 503, after its change, as when it migrates "
-                    "a database; the "
-                    "rollout then pauses and leaves it running (default 10m)",
-                    [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
+  AddDurationOption(
+      command, "--start-deadline",
+      "How long an application may give no answer, or its own 503, after its change, as when it migrates a database; "
+      "the rollout then pauses and leaves it running (default 10m, or --step-deadline if you give that)",
+      [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
-  AddChoiceOption(command, "--on-failure",
-                  "What to do if the rollout fails. rollback: roll back all changed nodes "
-                  "(default if an updated node has failed); pause: keep the changes until you continue or roll "
-                  "back (default for any other cause); stop: keep the "
-                  "changes and end the rollout (default if a task has failed)",
-                  ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
+  AddChoiceOption(
+      command, "--on-failure",
+      "What to do if the rollout fails. rollback: roll back all changed nodes (default if the release is at fault); "
+      "pause: keep the changes until you continue or roll back (default if the change may not be the cause); stop: "
+      "keep the changes and end the rollout (default if a task or restart is at fault)",
+      ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
   const Choices<v1::SmokeTestMode> modes = {
       {"no-trial", v1::SMOKE_TEST_MODE_NO_TRIAL}, {"off", v1::SMOKE_TEST_MODE_OFF}, {"on", v1::SMOKE_TEST_MODE_ON}};
   AddChoiceOption(command, "--smoke-test",

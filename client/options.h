@@ -66,7 +66,7 @@ void AddSetupOptions(CLI::App& command, SetupArguments* setup);
 
 // Adds the cluster's name, which may be a positional argument or follow --cluster.
 CLI::Option* AddClusterArgument(CLI::App& command, std::string* cluster,
-                                const char* what = "The cluster's name; optional if there is only one");
+                                const char* what = "The cluster, if there are several");
 
 // Puts an example below the help of each command, and the everyday commands at the top of the program's help.
 void AddExamples(CLI::App& app);

@@ -54,7 +54,8 @@ void AddRenewOptions(CLI::App* renew, Arguments* arguments) {
           ->check(CLI::Range(1, kAuthorityDays));
   renew
       ->add_option("--from", arguments->pki.replaced_directory,
-                   "Directory of the CA being replaced; reissue all its valid certificates")
+                   "Directory of the CA being replaced; reissue its current certificates, without extending any but "
+                   "the coordinator's")
       ->excludes(within);
   renew->add_option("--days", arguments->pki.days, "Validity period in days")
       ->transform(DurationAsDays)
@@ -97,7 +98,7 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
   AddHostsOptions(add("hosts", "Create a file for each host, for use with `jettyfleet-agent join`", RunPkiHosts),
                   arguments);
   AddAuthority(add("list", "List all certificates issued by the CA", RunPkiList), arguments);
-  AddRenewOptions(add("renew", "Renew certificates that expire soon", RunRenew), arguments);
+  AddRenewOptions(add("renew", "Renew certificates that expire soon or have expired", RunRenew), arguments);
 }
 
 }  // namespace jettyfleet
