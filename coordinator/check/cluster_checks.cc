@@ -340,7 +340,7 @@ std::vector<Check> ClusterChecks() {
        "the agents' connections to the coordinator", "Without its agent, the state of a node is unknown.",
        "run 'systemctl status jettyfleet-agent' on that node", Agents, nullptr},
       {"cluster.certificates", v1::SEVERITY_WARNING, "Certificates are valid for at least three more weeks",
-       "the coordinator's certificate and those of connected agents",
+       "the certificates of the coordinator and connected agents, and the coordinator's own problems",
        "An agent with an expired certificate is refused when it next connects. The state of its host is then unknown.",
        "run 'jettyfleet pki renew --dir /etc/jettyfleet/authority --out new' and install the new files as "
        "/usr/share/doc/jettyfleet*/administer.md shows; no restart is needed",
@@ -363,11 +363,12 @@ std::vector<Check> ClusterChecks() {
        "If the cluster has no votes to spare, it loses quorum when one more node fails, and every instance stops.",
        "bring back missing nodes; 'corosync-quorumtool -s' lists the current members", QuorumMargin, nullptr},
       {"cluster.fencing", v1::SEVERITY_FATAL, "Fencing is enabled and a fence device is started",
-       "the property stonith-enabled, stonith resources in the CIB, and their state in crm_mon",
+       "the property stonith-enabled, stonith resources in the CIB, and their state in crm_mon; an SBD watchdog counts "
+       "too",
        "Without fencing, a hung node may go on writing, and Pacemaker waits for it indefinitely.",
        "configure a working fence device ('pcs stonith list' shows the fence agents), then enable fencing", Fencing,
        nullptr},
-      {"cluster.clocks", v1::SEVERITY_FATAL, "All clocks agree", "each agent's clock, compared with the coordinator's",
+      {"cluster.clocks", v1::SEVERITY_FATAL, "All clocks agree", "each node's clock, compared with the coordinator's",
        "A lease expires according to the clock of the host that holds it. If that clock is wrong, the lease expires "
        "too early or too late.",
        "run 'chronyc makestep' on that node", Clocks, nullptr},
@@ -390,7 +391,7 @@ std::vector<Check> ClusterChecks() {
        "delete constraints that are no longer needed; 'jettyfleet restore CLUSTER' removes expired leases", Leftovers,
        nullptr},
       {"cluster.daemons-at-boot", v1::SEVERITY_WARNING, "Cluster services start at boot",
-       "whether pacemaker, corosync and pcsd are enabled",
+       "whether pacemaker and pcsd are enabled, and corosync is not masked",
        "If pacemaker is not enabled, a fenced node does not rejoin the cluster after it reboots. If pcsd is not "
        "enabled, pcs on other nodes cannot reach the node.",
        "run 'systemctl enable pacemaker pcsd' on that node", DaemonsAtBoot, nullptr},

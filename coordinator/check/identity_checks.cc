@@ -412,16 +412,17 @@ std::vector<std::string> NodesWithReplacedRelease(const CheckInput& input, const
 std::vector<Check> IdentityChecks() {
   return {
       {"identity.archives", v1::SEVERITY_FATAL, "Every node has the same archives",
-       "SHA-256 of each file below the deployment directory, lib/ext and identity.archives. If identity.archives is "
-       "not set, the check also covers the jars, WARs or directory tree that the JVM runs",
+       "SHA-256 of each file below the deployment directory, lib/ext and identity.archives, except logs, temporary "
+       "files and paths.volatile. Without identity.archives, it also covers the jars, WARs or directory tree that the "
+       "JVM runs",
        "If the archives differ, the version that a client gets depends on which node answers.",
        "if a deployment is paused, run the command after 'next:' in 'jettyfleet status CLUSTER'. Otherwise 'jettyfleet "
        "archive list' shows versions and checksums; deploy the correct version with 'jettyfleet deploy NAME:VERSION "
        "CLUSTER'",
        nullptr, Archives},
       {"identity.release", v1::SEVERITY_WARNING, "Nodes have the release from the last rollout",
-       "SHA-256 of the files that jettyfleet has deployed last. A file that the site has replaced on all nodes passes, "
-       "as long as all instances answer",
+       "SHA-256 of the files that jettyfleet has deployed last, but not of trees or configurations. A file that the "
+       "site has replaced on all nodes passes, as long as all instances answer",
        "A manually copied file does not appear in any report, and a rollback would restore a different file.",
        "find the correct archive with 'jettyfleet archive list', and deploy it with 'jettyfleet deploy "
        "NAME:VERSION CLUSTER'",

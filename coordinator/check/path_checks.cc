@@ -292,8 +292,7 @@ std::vector<Check> PathChecks() {
        "Two instances that write to the same directory overwrite each other's files.",
        "give each node its own directory, or list the path under paths.shared", nullptr, LocalType},
       {"paths.proven", v1::SEVERITY_FATAL, "No two nodes share a directory",
-       "whether nodes can see each other's marker files; each node creates a marker file in every path and release "
-       "directory",
+       "whether nodes can see each other's marker files in the paths and release directories",
        "The file system type does not always reveal that a directory is shared: a bind mount of a shared directory "
        "looks local.",
        "run 'findmnt -T PATH' on both nodes; give each node its own directory, or list the path under paths.shared",

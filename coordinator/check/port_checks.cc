@@ -232,7 +232,7 @@ Verdict InstanceCertificates(const CheckInput& input, const v1::ResourceDescript
 std::vector<Check> PortChecks() {
   return {
       {"ports.bound", v1::SEVERITY_FATAL, "The unit listens on the described ports",
-       "listening sockets on each node (sock_diag)",
+       "listening sockets wherever an instance runs (sock_diag)",
        "A unit can be active without listening, and Pacemaker does not notice.",
        "run 'journalctl -u UNIT' on that node", nullptr, BoundEverywhere},
       {"ports.stranger", v1::SEVERITY_FATAL, "No other process holds the described ports",
@@ -242,7 +242,7 @@ std::vector<Check> PortChecks() {
        "container, run the container in the unit's control group",
        nullptr, NoStranger},
       {"ports.loopback", v1::SEVERITY_FATAL, "Other hosts can reach the ports",
-       "addresses of the unit's listening sockets",
+       "addresses of the unit's listening sockets; loopback passes if an outside load balancer reaches the instance",
        "If the application listens only on a loopback address, the local health check passes although no client can "
        "connect.",
        "in start.ini or start.d, remove jetty.http.host or set it to an address of the node", nullptr,

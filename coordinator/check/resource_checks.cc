@@ -359,7 +359,7 @@ std::vector<Check> ResourceChecks() {
       {"resource.releases", v1::SEVERITY_WARNING, "No node is excluded for having the wrong release",
        "the location rules that require a specific release (jettyfleet-release-…), and the node attributes of the same "
        "name that record each node's release",
-       "After a rollout, only nodes with the new release may run the application. A node that joins later runs no "
+       "After a deployment, only nodes with the new release may run the application. A node that joins later runs no "
        "instance until it has that release.",
        "'jettyfleet status CLUSTER' shows whether the node is being updated. 'jettyfleet plan -f cluster.yaml' lists "
        "location rules that do not match any archive in the description, and 'apply' removes them",
@@ -370,7 +370,7 @@ std::vector<Check> ResourceChecks() {
        "enable or manage it again when your maintenance work is finished",
        nullptr, Healthy},
       {"resource.not-pinned", v1::SEVERITY_WARNING, "No constraint pins the resource",
-       "location, order, colocation and ticket constraints that name the resource or its clone",
+       "location, order, colocation and ticket constraints on the resource or its clone, except jettyfleet-… and cli-…",
        "A constraint can keep an instance from starting, by banning it from a node or making it wait for another "
        "resource.",
        "list the constraints with 'pcs constraint --full', and delete those that are no longer needed", nullptr,

@@ -184,7 +184,7 @@ std::vector<Check> RoutingChecks() {
        "addresses of the load balancer's servers, compared with the description and with the nodes' actual addresses",
        "If a server has another node's address, jettyfleet drains the wrong node.", kConfig, Addresses, nullptr},
       {"routing.up", v1::SEVERITY_FATAL, "Every server is up",
-       "each server's status and last health check on the load balancer",
+       "each server's status and last health check, compared with where instances run",
        "The load balancer sends no requests to a server that it considers down.",
        "run 'jettyfleet route show' and 'jettyfleet check --only resource.instances', then 'jettyfleet check --only "
        "http'",
@@ -196,15 +196,14 @@ std::vector<Check> RoutingChecks() {
        "jettyfleet, run 'jettyfleet route apply CLUSTER --take-over --why TEXT'",
        NotLeftOut, nullptr},
       {"routing.own-checks", v1::SEVERITY_WARNING, "The load balancer checks the application",
-       "the load balancer's last check of each server",
+       "the load balancer's last check of each server; n/a if it reports none",
        "A plain TCP check passes even if Jetty answers 503 to every request.",
        "change the load balancer's checks as shown beside each server", OwnChecks, nullptr},
       UploadsCheck(),
       {"routing.reach", v1::SEVERITY_FATAL, "Clients reach every node",
-       "test requests, sent as new clients through every load balancer until each node has answered, except backup "
-       "servers. The node is "
-       "identified by a cookie or traffic.node_pattern, or else by the counters of the load balancer or of the node's "
-       "agent",
+       "test requests, sent to traffic.url as new clients until each node has answered, except backup servers. The "
+       "node is identified by a cookie or traffic.node_pattern, or else by the counters of the load balancer or of the "
+       "node's agent",
        "Clients may be unable to reach a node even though the cluster reports it as healthy.",
        "run 'jettyfleet route show'. If the load balancer chooses the node by the client's address, one host cannot "
        "test this; silence the check in the description",

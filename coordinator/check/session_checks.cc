@@ -318,7 +318,7 @@ std::vector<Check> SessionChecks() {
        "run 'java -jar start.jar --add-to-start=session-cache-null' on every node, or use affinity", nullptr,
        StaleCopies},
       {"sessions.flushed", v1::SEVERITY_WARNING, "Sessions are stored before the response is sent",
-       "jetty.session.flushOnResponseCommit",
+       "jetty.session.flushOnResponseCommit, with an external store and no affinity",
        "By default Jetty stores a session after sending the response. The next request may reach another node before "
        "the session has been stored.",
        "set jetty.session.flushOnResponseCommit=true and jetty.session.savePeriod.seconds=60 in start.d on every node",
@@ -337,7 +337,7 @@ std::vector<Check> SessionChecks() {
        "check the network between that node and the session store, and check sessions.store_address in the description",
        nullptr, StoreReachable},
       {"sessions.affinity", v1::SEVERITY_FATAL, "Clients keep their sessions",
-       "the sessions of four test clients, each sending four requests with its own cookies through every load balancer",
+       "the sessions of four test clients, each with its own cookies; n/a if traffic.url starts no session",
        "If affinity is configured but does not work, users are logged out repeatedly.", kAffinity, nullptr, Affinity},
   };
 }

@@ -18,18 +18,18 @@ names where required. Run it before and after you change a cluster.
 | option | what it does |
 |---|---|
 | `--all` | also lists the checks that passed |
-| `--only AREA`, `--only ID` | runs only the given checks, for example `--only ports` or `--only ports.bound` |
+| `--only AREA`, `--only ID` | reports only the given checks, such as `--only ports` or `--only ports.bound` |
 | `--diff` | shows how configuration files differ, with secrets masked |
 | `--rehash` | recomputes the checksum of every file; takes up to five minutes |
 | `--watch [--interval 10s]` | repeats the checks and prints only changes; keeps running if the coordinator restarts |
-| `--list`, `--explain ID` | `--list` lists all checks; `--explain` explains one check |
+| `--list`, `--explain ID` | lists all checks, or explains one |
 | `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Checks that are silenced or do not apply are reported as skipped, and those of severity *info* pass |
 
 | severity | meaning |
 |---|---|
 | fatal | Clients get wrong responses or none, either now or eventually. |
 | warning | The problem would make the next failure worse, or could hide a failure. |
-| info | The finding is for information only and does not affect the exit code. |
+| info | The finding is for information only. |
 
 A check whose result could not be observed is **unknown**. Unknown counts as not passed, and the finding gives the
 reason. The exit code is 0 if every check passed. Checks that are silenced or have severity *info* are not counted. The
@@ -87,7 +87,7 @@ next time, or what was changed manually in maintenance mode. Nothing is simulate
 | files, paths, packages | `jettyfleet-inspect`, which is installed with the agent |
 | whether the application can write | a running unit, because access is tested as the unit's user in the unit's own mount namespace |
 | affinity and reachability | `traffic.url` in the description, because both are measured with test requests |
-| whether servers have the right addresses | `addresses` in the description |
+| whether a server's forwarded address is right | `addresses` in the description |
 
 If one of these is missing, the checks that need it report unknown.
 
@@ -96,8 +96,8 @@ If one of these is missing, the checks that need it report unknown.
 - **Marker files.** In each directory that the application writes to, or whose files the check compares between nodes,
   every node creates a file `jettyfleet-marker-…` with two comment lines. If another node sees the file, the directory
   is shared. The files are removed right after the check, when the caller disconnects, or when the agent starts. If the
-  application is listing the directory just then, the removal waits up to 0.8 s for it. The files never remain for more
-  than a few minutes. Nothing else is changed.
+  application is listing the directory just then, the removal waits up to 0.8 s for it. A timer removes leftovers within
+  minutes. Nothing else is changed.
 - **Directories that Jetty lists at its start.** Jetty exits if a file disappears from `modules`, `resources` or `lib`
   while it lists them. They get a marker only if they are on a network file system or a bind mount, or if `paths`
   or the unit names them.
@@ -105,21 +105,22 @@ If one of these is missing, the checks that need it report unknown.
   into its `WEB-INF`. A directory without `WEB-INF` gets no marker. Its mount decides instead: it counts as shared
   if two nodes have the same directory of one file server. The result is unknown on a type of file system that may be
   local or shared, such as most FUSE types.
-- **Requests.** Through each load balancer, four clients with their own cookies send four requests each.
+- **Requests.** New clients request `traffic.url` until every node has answered, then four clients send four requests
+  each. If the URL names a load balancer's host, this is repeated for the others.
 - **Files.** Jetty's files are read with the permissions of Jetty's user. They are read as root only if no other user
-  can replace them. An unchanged file is read again every four to seven days. A check takes at most ten seconds. Files
-  that have not been read by then are reported as unknown, and the next check continues with those files.
+  can replace them. An unchanged file is read again every four to seven days. Reading stops after ten seconds; the
+  remaining files are reported as unknown, and the next check continues with them.
 - **Secrets** are masked before they leave the node. Masking covers private keys, credentials in URLs, and the values of
   settings with names such as `DB_PASS`, `STOP.KEY`, `api.key` or `clientSecret`. It applies to files (including XML),
-  the unit's environment and the unit's command lines. Any value that might be a secret is masked. Settings that only
-  refer to a secret, such as `keyStorePath`, are not masked. A masked value appears as `***` and four hexadecimal
+  the unit's environment and the unit's command lines. A secret with an unusual name is not masked, nor are settings
+  that only refer to one, such as `keyStorePath`. A masked value appears as `***` and four hexadecimal
   digits, so you can still see whether it differs between nodes. If a file is not world-readable, `--diff` masks each
   entire line in this way. Only names that identify the node remain visible, after the masked line.
 
-All nodes are checked at the same time, using only data collected after you started the command. Only one check run per
-cluster is active at a time. If a run is in progress, new commands wait and share the next run's results.
+All nodes are checked at the same time, using only data collected after you started the command. If a cluster is being
+checked already, new commands wait and share the next run's results.
 
-The rest of this page lists every check. It is generated from the code: `run scripts/print-reference`.
+The rest of this page lists every check. `scripts/print-reference` generates it from the code.
 )md";
 
 const std::map<std::string, std::string>& Areas() {
