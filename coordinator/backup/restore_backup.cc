@@ -26,6 +26,8 @@
 #include "coordinator/journal/records.h"
 #include "coordinator/journal/sqlite_database.h"
 #include "coordinator/journal/sqlite_journal.h"
+#include "coordinator/journal/wave_notes.h"
+#include "proto/wave.pb.h"
 
 namespace jettyfleet {
 namespace {
@@ -116,6 +118,24 @@ absl::StatusOr<std::vector<v1::JournalRecord>> EndsOfWhatRan(const Journal& jour
   return records;
 }
 
+// An operation through many clusters has no records of its own. Once it is marked as aborted, the coordinator begins it
+// on no further cluster, and takes none back. Its id is added to `ended`.
+absl::Status AbortWaves(NoteStore& notes, std::vector<std::string>* ended) {
+  const auto heads = notes.All(kWaveHeadNotes);
+  if (!heads.ok()) return heads.status();
+  for (const auto& [id, value] : *heads) {
+    v1::FleetOperation head;
+    if (!head.ParseFromString(value)) {
+      return absl::DataLossError(absl::StrCat("the backup's state of ", id, " cannot be read; use another backup"));
+    }
+    if (head.has_ended_at() || !head.aborted_by().empty()) continue;
+    head.set_aborted_by(absl::StrCat(kWho, ": ", kWhy));
+    if (absl::Status put = notes.Put(kWaveHeadNotes + id, head.SerializeAsString()); !put.ok()) return put;
+    ended->push_back(id);
+  }
+  return absl::OkStatus();
+}
+
 // Agents have obeyed what the coordinator became after the backup was made.
 absl::Status RaiseEpoch(SqliteJournal& journal, uint64_t replaced) {
   const absl::StatusOr<int64_t> own = journal.database().QueryInt("SELECT epoch FROM identity");
@@ -148,6 +168,7 @@ absl::Status Prepare(const std::string& directory, uint64_t replaced_epoch, cons
   if (absl::Status raised = RaiseEpoch(**journal, replaced_epoch); !raised.ok()) return raised;
   if (absl::Status added = AddRevocations(revoked, (*journal)->note_store()); !added.ok()) return added;
   NoteStore& notes = (*journal)->note_store();
+  if (absl::Status aborted = AbortWaves(notes, &restored->ended); !aborted.ok()) return aborted;
   restored->last_record_at = last;
   restored->restrictions = CheckKeepsRestrictions(notes, settings);
   // A problem that the backup knows of is that of the backup before it.

@@ -6,11 +6,11 @@
 #include "absl/strings/str_cat.h"
 #include "common/earlier_formats.h"
 #include "common/proto_time.h"
+#include "coordinator/journal/wave_notes.h"
 
 namespace jettyfleet {
 namespace {
 
-constexpr char kHeads[] = "waves/";
 constexpr char kPlanned[] = "waves-planned/";
 constexpr char kChanged[] = "waves-changed/";
 constexpr std::size_t kMostKept = 100;
@@ -22,7 +22,7 @@ absl::Status Damaged(const std::string& id) {
 }  // namespace
 
 absl::StatusOr<std::vector<v1::FleetOperation>> WaveStore::Heads() const {
-  const auto notes = notes_.All(kHeads);
+  const auto notes = notes_.All(kWaveHeadNotes);
   if (!notes.ok()) return notes.status();
   std::vector<v1::FleetOperation> heads;
   for (const auto& [id, value] : *notes) {
@@ -35,7 +35,7 @@ absl::StatusOr<std::vector<v1::FleetOperation>> WaveStore::Heads() const {
 
 absl::StatusOr<v1::FleetOperation> WaveStore::Find(const std::string& id) const {
   v1::FleetOperation operation;
-  const auto head = notes_.Get(kHeads + id);
+  const auto head = notes_.Get(kWaveHeadNotes + id);
   if (!head.ok()) return head.status();
   const auto planned = notes_.Get(kPlanned + id);
   if (!planned.ok()) return planned.status();
@@ -61,7 +61,7 @@ absl::StatusOr<v1::FleetOperation> WaveStore::Find(const std::string& id) const 
 absl::Status WaveStore::PutHead(const v1::FleetOperation& operation) {
   v1::FleetOperation head = operation;
   head.clear_parts();
-  return notes_.Put(absl::StrCat(kHeads, operation.id()), head.SerializeAsString());
+  return notes_.Put(absl::StrCat(kWaveHeadNotes, operation.id()), head.SerializeAsString());
 }
 
 absl::Status WaveStore::Begin(const v1::FleetOperation& operation) {
@@ -82,7 +82,7 @@ absl::Status WaveStore::Begin(const v1::FleetOperation& operation) {
 }
 
 absl::Status WaveStore::Forget(const std::string& id) {
-  for (const std::string& key : {absl::StrCat(kHeads, id), absl::StrCat(kPlanned, id)}) {
+  for (const std::string& key : {absl::StrCat(kWaveHeadNotes, id), absl::StrCat(kPlanned, id)}) {
     if (const absl::Status removed = notes_.Remove(key); !removed.ok()) return removed;
   }
   return notes_.RemoveAll(absl::StrCat(kChanged, id, "/"));

@@ -10,6 +10,7 @@
 #include <sstream>
 
 #include "coordinator/backup/restore_backup.h"
+#include "proto/wave.pb.h"
 #include "tests/coordinator/backup/journal_in.h"
 #include "tests/testing/agent/fake_clock.h"
 #include "tests/testing/files/temporary_directory.h"
@@ -192,6 +193,27 @@ TEST_F(RestoreBackupTest, WhatRanIsNotGoneOnWith) {
   EXPECT_EQ(added[1].cluster(), "blue");
   EXPECT_EQ(added[1].stop_requested().cause(), v1::StopRequested::CAUSE_OPERATOR);
   EXPECT_THAT(added[1].stop_requested().reason(), HasSubstr("restored from a backup"));
+}
+
+TEST_F(RestoreBackupTest, AnOperationBetweenTwoWavesIsAborted) {
+  v1::FleetOperation running;
+  running.set_id("fr-2");
+  running.set_state(v1::OPERATION_STATE_RUNNING);
+  v1::FleetOperation passed;
+  passed.set_id("fr-1");
+  passed.set_state(v1::OPERATION_STATE_PASSED);
+  passed.mutable_ended_at()->set_seconds(1);
+  ASSERT_TRUE(JournalIn(state_)->note_store().Put("waves/fr-1", passed.SerializeAsString()).ok());
+  ASSERT_TRUE(JournalIn(state_)->note_store().Put("waves/fr-2", running.SerializeAsString()).ok());
+  Backup();
+  const auto restored = Restore();
+  ASSERT_TRUE(restored.ok()) << restored.status();
+  EXPECT_THAT(restored->ended, ElementsAre("fr-2"));
+  const auto heads = JournalIn(state_)->note_store().All("waves/");
+  ASSERT_TRUE(heads.ok()) << heads.status();
+  EXPECT_EQ(heads->at("fr-1"), passed.SerializeAsString());
+  ASSERT_TRUE(running.ParseFromString(heads->at("fr-2")));
+  EXPECT_THAT(running.aborted_by(), HasSubstr("restored from a backup"));
 }
 
 TEST_F(RestoreBackupTest, WhereThereWasNone) {

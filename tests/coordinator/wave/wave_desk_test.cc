@@ -142,6 +142,25 @@ TEST_F(WaveDeskTest, AnotherCoordinatorGoesOnWhereTheFirstOneDied) {
   EXPECT_EQ(Get(id).state(), v1::OPERATION_STATE_RUNNING);
 }
 
+TEST_F(WaveDeskTest, WhatARestoreHasMarkedAsAbortedReachesNoFurtherCluster) {
+  spec_.set_take_back(true);
+  *spec_.mutable_bake() = ToProto(absl::Hours(1));
+  const std::string id = Start();
+  End(order_.back(), v1::OPERATION_STATE_PASSED);
+  v1::FleetOperation head = Get(id);
+  head.clear_parts();
+  head.set_aborted_by("jettyfleet restore-backup");
+  ASSERT_TRUE(notes_.Put("waves/" + id, head.SerializeAsString()).ok());
+  clock_.Advance(absl::Hours(2));
+  desk_ = Make();
+  ASSERT_TRUE(desk_->Resume().ok());
+  Look();
+  Look();
+  EXPECT_EQ(Get(id).state(), v1::OPERATION_STATE_ABORTED);
+  EXPECT_THAT(Clusters(), ElementsAre("blue"));
+  EXPECT_THAT(asked_back_, IsEmpty());
+}
+
 TEST_F(WaveDeskTest, AFailureTakesBackWhatHadPassed) {
   spec_.clear_waves();
   spec_.set_take_back(true);
