@@ -141,6 +141,7 @@ absl::Status WaveDesk::BeginPart(const v1::FleetOperation& operation, const v1::
     v1::RollbackRolloutRequest request;
     request.set_operation_id(newest);
     request.set_why(spec.why());
+    request.set_force(forced_.contains(operation.id()));
     return hands_.roll_back(request, spec.who(), part.operation_id());
   }
   spec.set_cluster(part.cluster());
@@ -161,6 +162,7 @@ void WaveDesk::Keep(FleetRun* run) {
 }
 
 void WaveDesk::Finish(const v1::FleetOperation& ended) {
+  forced_.erase(ended.id());
   hands_.let_go(ended.id());
   hands_.note(absl::StrCat(Noun(ended), " ", ended.id(), " (multi-cluster) ",
                            ended.state() == v1::OPERATION_STATE_PASSED    ? "passed"
@@ -373,8 +375,10 @@ absl::Status WaveDesk::RollBack(const v1::RollBackFleetRequest& request, const s
   operation.mutable_spec()->mutable_operation()->set_who(who);
   operation.mutable_spec()->mutable_operation()->set_why(request.why());
   const absl::Status begun = Begin(operation);
-  if (begun.ok()) *back = operation.id();
-  return begun;
+  if (!begun.ok()) return begun;
+  if (request.force()) forced_.insert(operation.id());
+  *back = operation.id();
+  return absl::OkStatus();
 }
 
 }  // namespace jettyfleet

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -92,6 +93,9 @@ class WaveDesk : public Desk {
   WaveStore store_;
   const Hands hands_;
   std::map<std::string, FleetRun> running_;  // by id
+  // These running rollbacks were asked for with --force. That is not stored, so after a restart a cluster that needs it
+  // refuses, and the command has to be repeated.
+  std::set<std::string> forced_;
 };
 
 }  // namespace jettyfleet

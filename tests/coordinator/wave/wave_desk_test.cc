@@ -91,6 +91,7 @@ class WaveDeskTest : public testing::Test {
             .roll_back =
                 [this](const v1::RollbackRolloutRequest& request, const std::string&, const std::string& id) {
                   asked_back_.push_back(request.operation_id());
+                  asked_force_.push_back(request.force());
                   if (!refuse_back_.ok()) return refuse_back_;
                   started_[id] = started_.at(request.operation_id());
                   taken_back_.push_back(started_[id].cluster());
@@ -120,6 +121,7 @@ class WaveDeskTest : public testing::Test {
   std::vector<std::string> order_;
   std::vector<std::string> taken_back_;
   std::vector<std::string> asked_back_;  // the operations that were to be taken back
+  std::vector<bool> asked_force_;
   absl::Status refuse_back_;
   std::string holder_;
   std::vector<v1::OperationState> told_;
@@ -205,6 +207,22 @@ TEST_F(WaveDeskTest, ARollbackTakesBackTheNewestPart) {
   Look();
   EXPECT_THAT(asked_back_, ElementsAre(paused + "-part2"));
   EXPECT_EQ(Get(back).parts(0).state(), v1::OPERATION_STATE_RUNNING);
+}
+
+TEST_F(WaveDeskTest, ForceReachesEveryClusterOfThatRollbackOnly) {
+  spec_.clear_waves();
+  const std::string id = Start();
+  End(order_.back(), v1::OPERATION_STATE_PASSED);
+  End(order_.back(), v1::OPERATION_STATE_FAILED);
+  v1::RollBackFleetRequest request;
+  request.set_operation_id(id);
+  for (const bool force : {true, false}) {
+    request.set_force(force);
+    std::string back;
+    ASSERT_TRUE(desk_->RollBack(request, "operator ada", &back).ok());
+    Look();
+  }
+  EXPECT_EQ(asked_force_, (std::vector<bool>{true, true, false, false}));
 }
 
 TEST_F(WaveDeskTest, OnlyNothingToGoBackToIsNothingToDo) {
