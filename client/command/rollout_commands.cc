@@ -69,6 +69,15 @@ ExitCode StartOne(Session& session, const Arguments& arguments) {
   return FollowOrTell(session, interrupts, request.spec(), response, arguments.detach);
 }
 
+// Combines the clusters' exit codes. A refusal says that nothing was changed, so it holds only if all have refused.
+ExitCode ExitCodeOfAll(const std::set<ExitCode>& codes) {
+  if (codes.size() == 1) return *codes.begin();
+  for (const ExitCode code : {kExitNo, kExitUnreachable, kExitUsage}) {
+    if (codes.contains(code)) return code;
+  }
+  return kExitNo;
+}
+
 ExitCode StartMany(Session& session, const Arguments& arguments) {
   v1::GetStatusResponse chosen;
   if (const ExitCode choice = ChooseClusters(session, arguments.selector, &chosen); choice != kExitYes) return choice;
@@ -83,8 +92,7 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
                                              "; the rollout was not started on any cluster")});
     }
   }
-  ExitCode worst = kExitYes;
-  const auto note = [&worst](ExitCode code) { worst = worst == kExitYes ? code : worst; };
+  std::set<ExitCode> codes;
   std::vector<std::pair<std::string, std::string>> begun;  // cluster and operation
   InterruptWatch interrupts;
   for (const v1::ClusterStatus& one : chosen.clusters()) {
@@ -92,16 +100,17 @@ ExitCode StartMany(Session& session, const Arguments& arguments) {
     const grpc::Status status = Begin(session, &FleetStub::StartRollout, SpecOf(arguments, one.cluster()), &response);
     for (const std::string& warning : response.warnings()) PrintError(session.console(), "warning: " + warning);
     if (!status.ok()) {
-      note(session.FailToStart(status, kLookAtStatus));
+      codes.insert(session.FailToStart(status, kLookAtStatus));
     } else if (arguments.detach) {
       TellBegun(session, response, response.operation_id(), SpecOf(arguments, one.cluster()));
+      codes.insert(kExitYes);
     } else {
       begun.emplace_back(one.cluster(), response.operation_id());
     }
   }
   // They run side by side; one after the other is shown.
-  for (const auto& [cluster, id] : begun) note(WatchOperation(session, interrupts, cluster, id));
-  return worst;
+  for (const auto& [cluster, id] : begun) codes.insert(WatchOperation(session, interrupts, cluster, id));
+  return ExitCodeOfAll(codes);
 }
 
 // Finds the one rollout that is running or paused on any of the `clusters`, and sets `id`.

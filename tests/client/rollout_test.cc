@@ -192,6 +192,24 @@ TEST_F(RolloutTest, NoneBeginsWhereOneWouldNotBeTaken) {
   EXPECT_THAT(service().rollouts_started_on, ElementsAre());
 }
 
+TEST_F(RolloutTest, ManyClustersAreRefusedOnlyIfEachOneIs) {
+  HaveClusters();
+  const auto exit_code = [this](v1::OperationState blue, v1::OperationState green) {
+    service().watched.clear();
+    service().watches.clear();
+    for (const v1::OperationState state : {blue, green}) {
+      v1::OperationReport& report = service().watches.emplace_back().emplace_back();
+      report.set_id("ro-1");
+      report.set_state(state);
+    }
+    return Ask({"start", "-l", "env=prod", "--archive", "app:2"}).code;
+  };
+  EXPECT_EQ(exit_code(v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_PASSED), 0);
+  EXPECT_EQ(exit_code(v1::OPERATION_STATE_REFUSED, v1::OPERATION_STATE_REFUSED), 4);
+  EXPECT_EQ(exit_code(v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_REFUSED), 1);
+  EXPECT_EQ(exit_code(v1::OPERATION_STATE_REFUSED, v1::OPERATION_STATE_FAILED), 1);
+}
+
 TEST_F(RolloutTest, ASelectorThatMatchesNothing) {
   HaveClusters();
   const Outcome outcome = Ask({"start", "-l", "env=none", "--archive", "app:2", "--detach"});
