@@ -4,6 +4,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/scenarios.h"
+#include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "common/render/fleet_views.h"
 #include "common/render/html.h"
@@ -77,12 +78,14 @@ std::vector<Cell> ScheduleNotes(const v1::ScheduleStatus& schedule) {
   std::vector<Cell> notes;
   if (schedule.has_pause()) notes.push_back({PauseText(schedule.pause(), schedule.cluster()), Tone::kUnknown});
   if (const std::string& failed = schedule.rests_after(); !failed.empty()) {
-    notes.push_back({absl::StrCat("suspended: drill ", failed, " failed. See jettyfleet report ", failed,
-                                  ", then jettyfleet schedule resume ", schedule.cluster()),
-                     Tone::kBad, OperationCell(failed).link});
+    notes.push_back(
+        {absl::StrCat("suspended: ", OperationKindOf(failed), " ", failed, " failed. See jettyfleet report ", failed,
+                      ", then jettyfleet schedule resume ", schedule.cluster()),
+         Tone::kBad, OperationCell(failed).link});
   }
-  if (const std::string& drill = schedule.operation_id(); !drill.empty()) {
-    notes.push_back({absl::StrCat("drill running: jettyfleet watch ", drill), Tone::kGood, OperationCell(drill).link});
+  if (const std::string& id = schedule.operation_id(); !id.empty()) {
+    notes.push_back(
+        {absl::StrCat(OperationKindOf(id), " running: jettyfleet watch ", id), Tone::kGood, OperationCell(id).link});
   }
   if (!schedule.waits_for().empty()) {
     notes.push_back({absl::StrCat("open, waiting: ", schedule.waits_for()), Tone::kUnknown});

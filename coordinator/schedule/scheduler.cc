@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "common/drill/scenarios.h"
+#include "common/operation_name.h"
 #include "common/proto_time.h"
 #include "coordinator/rolling/model/scenario.h"
 #include "coordinator/rolling/spec.h"
@@ -236,7 +237,7 @@ std::string Scheduler::KnownHindrance(const v1::ScheduleDescription& schedule, c
   const Memory* const memory = Remembered(schedule.name());
   if (memory->has_pause() && Holds(memory->pause(), latest)) return PausedBy(memory->pause(), description_.cluster());
   if (!memory->rests_after().empty()) {
-    return absl::StrCat("suspended: drill ", memory->rests_after(),
+    return absl::StrCat("suspended: ", OperationKindOf(memory->rests_after()), " ", memory->rests_after(),
                         " failed; find the cause, then run 'jettyfleet schedule resume ", description_.cluster(), "'");
   }
   return "";
@@ -439,8 +440,9 @@ absl::StatusOr<v1::DrillSpec> Scheduler::RunNow(const std::string& schedule, con
   }
   if (v1::ScheduleOpening* const open = Open(described->name()); open != nullptr) {
     if (!open->operation_ids().empty()) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "schedule ", described->name(), " is already running, with drill ", *open->operation_ids().rbegin()));
+      const std::string& id = *open->operation_ids().rbegin();
+      return absl::FailedPreconditionError(
+          absl::StrCat("schedule ", described->name(), " is already running, with ", OperationKindOf(id), " ", id));
     }
     End(open, v1::ScheduleOpening::RESULT_MISSED, absl::StrCat("replaced by a run that ", by, " started manually"));
   }

@@ -90,6 +90,15 @@ TEST(PageViews, AScheduleThatRestsSaysWhatEndsThat) {
   EXPECT_THAT(content, Not(HasSubstr("waiting for its next window")));
 }
 
+TEST(PageViews, APatchNightIsNotCalledADrill) {
+  v1::ListSchedulesResponse schedules;
+  schedules.add_schedules()->set_rests_after("ro-1");
+  schedules.add_schedules()->set_operation_id("ro-2");
+  const std::string content = SchedulesPage(schedules).content;
+  EXPECT_THAT(content, HasSubstr("suspended: rollout ro-1 failed"));
+  EXPECT_THAT(content, HasSubstr("rollout running: jettyfleet watch ro-2"));
+}
+
 TEST(PageViews, ARunningOperationSaysWhatItWaitsFor) {
   v1::OperationReport report;
   report.set_id("ro-1");

@@ -187,6 +187,15 @@ TEST_F(SchedulerTest, AfterAFailureItRestsUntilSomebodySaysSo) {
   EXPECT_TRUE(StepAt(Openings()[1].at + absl::Minutes(1)).has_value());
 }
 
+TEST_F(SchedulerTest, AFailedPatchNightIsNotCalledADrill) {
+  v1::ScheduleMemory memory = scheduler_->memory();
+  memory.mutable_schedules(0)->set_rests_after("ro-1");
+  scheduler_.emplace("blue", memory);
+  scheduler_->Describe(description_, now_);
+  SleepThrough();
+  EXPECT_THAT(Missed(), HasSubstr("suspended: rollout ro-1 failed"));
+}
+
 TEST_F(SchedulerTest, ARefusedDrillIsTriedAgainInTheWindow) {
   const std::optional<v1::DrillSpec> drill = StepAt(opening_);
   ASSERT_TRUE(drill.has_value());
