@@ -93,6 +93,7 @@ absl::StatusOr<std::vector<AlertSeries>> QueryPrometheus(const std::string& prom
   absl::StatusOr<TrafficSettings> settings = CheckTraffic(request);
   if (!settings.ok()) return settings.status();
   settings->largest_body_bytes = kLargestAnswerBytes;
+  settings->kept_body_bytes = kLargestAnswerBytes;
   boost::asio::io_context io;
   const Answer answer = WaitingClient(io, *std::move(settings)).Get("", std::chrono::steady_clock::time_point::max());
   if (answer.failure == RequestFailure::kTooLarge) return absl::ResourceExhaustedError(kTooManySeries);

@@ -1,5 +1,6 @@
 #include "coordinator/probe/traffic_settings.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "absl/algorithm/container.h"
@@ -91,6 +92,7 @@ absl::StatusOr<TrafficSettings> CheckTraffic(const v1::TrafficDescription& descr
   const uint32_t users = description.virtual_users();
   if (absl::Status good = CheckRange("virtual_users", users, kMostVirtualUsers); !good.ok()) return good;
   if (users > 0) settings.virtual_users = users;
+  settings.kept_body_bytes = std::min(kMostKeptBodyBytes, kMostKeptBytesOfAllUsers / settings.virtual_users);
   if (description.has_timeout() && FromProto(description.timeout()) != absl::ZeroDuration()) {
     settings.timeout = FromProto(description.timeout());
     if (settings.timeout < kShortestTimeout || settings.timeout > kLongestTimeout) {

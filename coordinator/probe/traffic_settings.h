@@ -26,7 +26,11 @@ inline constexpr uint32_t kMostVirtualUsers = 1000;
 // A second: up to this rate each request has a connection of its own. Each keeps a port of this host for a minute after
 // its end, and there are 28,000.
 inline constexpr uint32_t kMostNewConnections = 200;
-inline constexpr uint64_t kLargestBodyBytes = 64 << 10;
+inline constexpr uint64_t kLargestBodyBytes = 8 << 20;
+// Only the start of a body is kept and searched. The second limit is for all virtual users together, because each of
+// them may be receiving a body.
+inline constexpr std::size_t kMostKeptBodyBytes = 1 << 20;
+inline constexpr std::size_t kMostKeptBytesOfAllUsers = 64 << 20;
 inline constexpr std::size_t kLongestPattern = 256;
 inline constexpr std::size_t kLongestNodeName = 255;
 
@@ -42,6 +46,7 @@ struct TrafficSettings {
   uint32_t virtual_users = 20;
   absl::Duration timeout = absl::Seconds(2);
   uint64_t largest_body_bytes = kLargestBodyBytes;
+  std::size_t kept_body_bytes = kMostKeptBodyBytes;
   // RE2 and not std::regex: time linear in the body, and no recursion that a page could drive off the stack. Null:
   // none.
   std::unique_ptr<RE2> counter_pattern;

@@ -22,6 +22,8 @@ using boost::system::error_code;
 
 namespace {
 
+constexpr std::size_t kBodyPieceBytes = 16 << 10;
+
 bool IsClosedByPeer(error_code error) {
   return error == http::error::end_of_stream || error == net::error::eof || error == net::error::connection_reset ||
          error == net::error::broken_pipe || error == net::error::connection_aborted || IsClosedWithoutFarewell(error);
@@ -129,6 +131,7 @@ void UserConnection::MakeParser() {
   // A response to HEAD announces the length of a body that it does not have.
   parser_->skip(request_.method() == http::verb::head);
   parser_->body_limit(parser_->skip() ? std::numeric_limits<uint64_t>::max() : settings_.largest_body_bytes);
+  parser_->get().body().most_bytes = settings_.kept_body_bytes;
 }
 
 void UserConnection::Write() {
@@ -159,6 +162,8 @@ void UserConnection::ReadHeader() {
 }
 
 void UserConnection::ReadBody() {
+  // Beast reads as much as the buffer has room for, which would otherwise be as little as 512 bytes.
+  buffer_.reserve(kBodyPieceBytes);
   const bool until_the_end = parser_->need_eof();
   http::async_read(*stream_, buffer_, *parser_, [this, until_the_end](error_code error, std::size_t) {
     if (error && !(until_the_end && IsClosedWithoutFarewell(error))) return OnError(error, /*connecting=*/false);
@@ -172,7 +177,7 @@ void UserConnection::OnReadDone() {
   answer.status = parser_->get().result_int();
   answer.location = std::string(parser_->get()[http::field::location]);
   const TrafficRequest& sent = settings_.requests[step_];
-  answer.mismatch = sent.expected.Mismatch(answer.status, parser_->get().body(), sent.credentials_key);
+  answer.mismatch = sent.expected.Mismatch(answer.status, parser_->get().body().kept, sent.credentials_key);
   if (!answer.mismatch.empty()) {
     answer.failure =
         sent.expected.AcceptsStatus(answer.status) ? RequestFailure::kUnexpected : FailureOfStatus(answer.status);
@@ -182,7 +187,7 @@ void UserConnection::OnReadDone() {
   // Bytes that nobody asked for would be taken for the next answer. A load balancer in TCP mode cannot tell an idle
   // connection from one in use, and a node would be drained for as long as it is there.
   if (settings_.requests_per_second <= kMostNewConnections || !parser_->keep_alive() || buffer_.size() > 0 || answer.failure == RequestFailure::kMalformed) Close();
-  if (!answer.failure.has_value()) answer.body = std::move(parser_->get().body());
+  if (!answer.failure.has_value()) answer.body = std::move(parser_->get().body().kept);
   Finish(std::move(answer));
 }
 

@@ -19,12 +19,13 @@
 #include "coordinator/probe/http_url.h"
 #include "coordinator/probe/traffic_settings.h"
 #include "coordinator/probe/traffic_tally.h"
+#include "coordinator/probe/truncated_body.h"
 
 namespace jettyfleet {
 
 struct Answer {
   std::optional<RequestFailure> failure;  // nullopt: a complete response as expected
-  std::string body;                       // of a success
+  std::string body;                       // of a success, up to the settings' kept_body_bytes
   std::vector<std::string> set_cookies;   // of any answer whose header arrived whole
   unsigned status = 0;                    // 0: none came
   std::string location;                   // of a redirect
@@ -78,7 +79,7 @@ class UserConnection {
   boost::beast::flat_buffer buffer_;
   std::size_t step_ = 0;
   boost::beast::http::request<boost::beast::http::string_body> request_;
-  std::optional<boost::beast::http::response_parser<boost::beast::http::string_body>> parser_;
+  std::optional<boost::beast::http::response_parser<TruncatedBody>> parser_;
   std::chrono::steady_clock::time_point deadline_;
   bool reused_ = false;
   std::function<void(Answer)> done_;

@@ -13,13 +13,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <chrono>
 #include <map>
 #include <set>
 #include <thread>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/string_view.h"
 #include "absl/time/clock.h"
+#include "coordinator/probe/traffic_settings.h"
+#include "coordinator/probe/user_connection.h"
 #include "tests/coordinator/probe/scripted_server.h"
 
 namespace jettyfleet {
@@ -262,8 +266,45 @@ TEST(HttpTrafficProbeTest, SessionsThatGoOnElsewhereAreMoved) {
   EXPECT_EQ(whole.sessions_lost() + whole.sessions_regressed(), 0u);
 }
 
+// Returns a response whose body is one chunk.
+std::string Chunked(const std::string& body) {
+  return absl::StrCat("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", absl::Hex(body.size()), "\r\n", body,
+                      "\r\n0\r\n\r\n");
+}
+
+TEST(HttpTrafficProbeTest, ALargePageIsReadToItsEndAndOnlyItsStartIsKept) {
+  std::string page = std::string(500'000, 'x') + "node=node-01 ";
+  page.resize(kLargestBodyBytes, 'y');
+  const Reply whole = Respond(200, page);
+  const struct {
+    const char* what;
+    Reply reply;
+    uint32_t users;
+    std::size_t kept_bytes;  // 0: the request fails
+  } kCases[] = {
+      {"with a length", whole, 20, 1 << 20},
+      {"without a length", {"HTTP/1.0 200 OK\r\n\r\n" + page, Reply::Then::kClose}, 20, 1 << 20},
+      {"in a chunk", {Chunked(page), Reply::Then::kKeep}, 20, 1 << 20},
+      {"with the most users", whole, 1000, (64 << 20) / 1000},
+      {"cut off after the part that is kept", {whole.bytes.substr(0, 2 << 20), Reply::Then::kClose}, 20, 0},
+  };
+  for (const auto& test : kCases) {
+    SCOPED_TRACE(test.what);
+    ScriptedServer server([&](const SeenRequest&) { return test.reply; });
+    auto settings = CheckTraffic(Describe(server.Url(), test.users));
+    ASSERT_TRUE(settings.ok()) << settings.status();
+    boost::asio::io_context io;
+    WaitingClient client(io, *std::move(settings));
+    const Answer answer = client.Get("", std::chrono::steady_clock::time_point::max());
+    EXPECT_EQ(answer.failure.has_value(), test.kept_bytes == 0);
+    EXPECT_EQ(answer.body.size(), test.kept_bytes);
+    EXPECT_TRUE(page.starts_with(answer.body));
+    EXPECT_EQ(ReadEvidence(client.settings, answer.body, "").node, test.kept_bytes > 500'000 ? "node-01" : "");
+  }
+}
+
 TEST(HttpTrafficProbeTest, EachWayToFailHasItsName) {
-  const std::string large(70'000, 'x');
+  const std::string large(kLargestBodyBytes + 1, 'x');
   const struct {
     const char* what;
     Reply reply;
@@ -284,10 +325,8 @@ TEST(HttpTrafficProbeTest, EachWayToFailHasItsName) {
       {"status 101", Respond(101), "malformed"},
       {"a long body", Respond(200, large), "too_large"},
       {"a long body of unsaid length", {"HTTP/1.0 200 OK\r\n\r\n" + large, Reply::Then::kClose}, "too_large"},
-      {"a long chunk",
-       {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n11170\r\n" + large + "\r\n0\r\n\r\n", Reply::Then::kHang},
-       "too_large"},
-      {"a long header", Respond(200, "", "X: " + large + "\r\n"), "too_large"},
+      {"a long chunk", {Chunked(large), Reply::Then::kHang}, "too_large"},
+      {"a long header", Respond(200, "", "X: " + large.substr(0, 70'000) + "\r\n"), "too_large"},
   };
   for (const auto& test : kCases) {
     SCOPED_TRACE(test.what);
