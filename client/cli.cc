@@ -527,7 +527,7 @@ class CommandLine {
         RunNodeOut);
     AddDurationOption(
         *out, "--for", "Expected duration of the work, such as 4h; the silences of notify.conf last this long",
-        [this](absl::Duration time) { given_.out_for = time; }, BareNumber::kRefused)
+        [this](absl::Duration time) { given_.out_for = time; }, BareNumber::kRefused, absl::Hours(31 * 24))
         ->required();
     AddWait(out);
     AddAboutNode(node, "back",

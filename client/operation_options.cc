@@ -362,15 +362,17 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
 }  // namespace
 
 CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
-                               std::function<void(absl::Duration)> set, BareNumber bare) {
+                               std::function<void(absl::Duration)> set, BareNumber bare, absl::Duration longest) {
   return app
       .add_option_function<std::string>(
           name,
-          [name = std::string(name), set = std::move(set), bare](const std::string& text) {
+          [name = std::string(name), set = std::move(set), bare, longest](const std::string& text) {
             const absl::StatusOr<absl::Duration> duration =
                 bare == BareNumber::kSeconds ? ParseHumanDuration(text) : ParseHumanDurationWithUnit(text);
             if (!duration.ok()) throw CLI::ValidationError(name, std::string(duration.status().message()));
-            if (*duration > absl::Hours(24)) throw CLI::ValidationError(name, "must be at most 24h");
+            if (*duration > longest) {
+              throw CLI::ValidationError(name, absl::StrCat("must be at most ", absl::FormatDuration(longest)));
+            }
             set(*duration);
           },
           what)

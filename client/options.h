@@ -21,7 +21,8 @@ enum class BareNumber { kSeconds, kRefused };
 
 // An option such as "10s" or "500ms".
 CLI::Option* AddDurationOption(CLI::App& app, const char* name, const char* what,
-                               std::function<void(absl::Duration)> set, BareNumber bare = BareNumber::kSeconds);
+                               std::function<void(absl::Duration)> set, BareNumber bare = BareNumber::kSeconds,
+                               absl::Duration longest = absl::Hours(24));
 
 // The words that an option takes, in the order of its help, and what each stands for.
 template <typename Value>

@@ -11,10 +11,10 @@ HEAD = """# Commands
 `scripts/print-reference` writes this page from the client's help. `jettyfleet help COMMAND` prints the same for one
 command. [Permissions](access.md#permissions) says who may use which, and [Scripting](scripting.md) has the exit codes.
 
-A `DURATION` is at most 24 hours, such as `90` (seconds), `500ms`, `2min`, `1m30s` or `1d`. `--since`, `--until`,
-`--for`, `--task-limit`, `--budget-gap` and `--budget-p99` require a unit. For `--days` and `--within`, a plain number
-means days. A description's `deploy` block changes the defaults of deployments. `jettyfleet-agent` has
-[commands of its own](install.md#the-agents-commands).
+A `DURATION`, such as `90` (seconds), `500ms`, `2min`, `1m30s` or `1d`, is at most 24 hours, except in `node out --for`.
+`--since`, `--until`, `--for`, `--task-limit`, `--budget-gap` and `--budget-p99` require a unit. For `--days` and
+`--within`, a plain number means days. A description's `deploy` block changes the defaults of deployments.
+`jettyfleet-agent` has [commands of its own](install.md#the-agents-commands).
 """
 # The help indents a name by two columns, and its explanation by thirty.
 ENTRY = re.compile(r"^  (\S.{0,26}?) {1,}(?<=^.{30})(\S.*(?:\n {30}.*)*)|^  (\S.*)((?:\n {30}.*)*)", re.M)

@@ -154,6 +154,17 @@ TEST_F(RolloutTest, WhatIsAskedFor) {
   EXPECT_FALSE(spec.rollout().restart_only());
 }
 
+TEST_F(RolloutTest, ANodeMayBeOutForUpTo31Days) {
+  service().operation.set_id("ro-1");
+  service().operation.set_state(v1::OPERATION_STATE_PASSED);
+  service().watches = {{service().operation}};
+  EXPECT_EQ(Type({"node", "out", "node-01", "--for", "32d", "--why", "repair"}).code, 2);
+  EXPECT_FALSE(service().started_rollout.has_spec());
+  const Outcome outcome = Type({"node", "out", "node-01", "--for", "31d", "--why", "repair"});
+  EXPECT_EQ(service().started_rollout.spec().rollout().task().by_hand().seconds(), 31 * 24 * 3600) << outcome.err;
+  EXPECT_EQ(Ask({"start", "--archive", "app:2", "--bake", "2d", "--detach"}).code, 2);
+}
+
 TEST_F(RolloutTest, CanariesByNumber) {
   const Outcome outcome =
       Ask({"start", "--archive", "app:2", "--canary", "2", "--pause-after-canaries", "--detach", "blue"});
