@@ -271,7 +271,7 @@ bool AccessJudge::StripPart(const Identity& who, Message* part, std::map<std::st
     const auto is_hidden = [&](const std::string& trouble) { return NamesHiddenCluster(who, trouble); };
     troubles.erase(std::remove_if(troubles.begin(), troubles.end(), is_hidden), troubles.end());
     // They quote the coordinator's files, such as the names of groups.
-    status->clear_warnings();
+    if (!file_.May(who, {Right::kAdminister, nullptr, {}})) status->clear_warnings();
   }
   const google::protobuf::Reflection& reflection = *part->GetReflection();
   std::vector<const FieldDescriptor*> fields;

@@ -95,6 +95,20 @@ TEST_F(AccessJudgeTest, OnlyWhoMayDeployReturnsAFailedNodeWithoutATest) {
   EXPECT_FALSE(May("patcher", "ReturnNode", request));
 }
 
+TEST_F(AccessJudgeTest, WhoAdministersEveryClusterSeesTheCoordinatorsWarnings) {
+  std::ofstream(path_) << kRules << "  - {who: [auditor], may: [look]}\nothers: nothing\n";
+  const auto warnings_for = [this](Role role, const std::string& who) {
+    v1::GetStatusResponse status;
+    status.add_warnings("group 'web-team' is not used by any rule");
+    EXPECT_TRUE(judge_.Strip({"lab", role, "", who}, &status));
+    return status.warnings_size();
+  };
+  EXPECT_EQ(warnings_for(Role::kOperator, "chief"), 1);
+  EXPECT_EQ(warnings_for(Role::kViewer, "chief"), 0);
+  EXPECT_EQ(warnings_for(Role::kOperator, "keeper"), 0);
+  EXPECT_EQ(warnings_for(Role::kOperator, "auditor"), 0);
+}
+
 TEST_F(AccessJudgeTest, ADrillNeedsItsRightOnItsCluster) {
   v1::StartDrillRequest drill;
   drill.mutable_spec()->set_cluster("t1");
