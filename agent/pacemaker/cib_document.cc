@@ -19,10 +19,13 @@ namespace jettyfleet {
 namespace {
 
 constexpr int64_t kMinusInfinity = -1'000'000;  // to Pacemaker
+// jettyfleet-standby creates and removes this rule when it moves the coordinator. It is no lease of an operation.
+constexpr absl::string_view kTakeoverId = "jettyfleet-takeover";
 
 bool IsOurs(pugi::xml_node element) {
   const char* const id = element.attribute("id").value();
-  return absl::StartsWith(id, kOursPrefix) && !IsPlacement(id) && !absl::StartsWith(id, kReleasePrefix);
+  return absl::StartsWith(id, kOursPrefix) && !IsPlacement(id) && !absl::StartsWith(id, kReleasePrefix) &&
+         id != kTakeoverId;
 }
 
 // The value in the first of `parent`'s sets of that kind that has the name; empty: none has.

@@ -45,7 +45,7 @@ class CibDocument {
 
   // Everything named jettyfleet- that has an end: rules, standby sets and the lock. Not what keeps instances off nodes
   // by description (jettyfleet-avoid-, jettyfleet-allow-) or by release (jettyfleet-release-), which is configuration.
-  // An entry whose end cannot be read has no ends_at.
+  // The coordinator's jettyfleet-takeover is left out too. An entry whose end cannot be read has no ends_at.
   std::vector<v1::CibEntryFact> Ours() const;
   std::optional<v1::CibEntryFact> FindOurs(const std::string& id) const;
   std::optional<v1::CibEntryFact> Lock() const;

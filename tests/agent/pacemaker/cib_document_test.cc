@@ -63,6 +63,21 @@ TEST(CibDocumentTest, WhatATemplateSaysHoldsUnlessThePrimitiveSaysOtherwise) {
   EXPECT_EQ(cib.Operations("jetty", "stop")[0].timeout, "90s");
 }
 
+TEST(CibDocumentTest, TheRuleThatMovesTheCoordinatorIsNoLease) {
+  const absl::StatusOr<CibDocument> cib = CibDocument::Parse(R"(<configuration><constraints>
+      <rsc_location id="jettyfleet-takeover" rsc="coordinator">
+        <rule id="jettyfleet-takeover-rule" score="-INFINITY" boolean-op="and">
+          <expression id="jettyfleet-takeover-host" attribute="#uname" operation="eq" value="node-01"/>
+          <date_expression id="jettyfleet-takeover-end" operation="lt" end="2027-01-08T10:02:00Z"/>
+        </rule>
+      </rsc_location>
+      <rsc_location id="jettyfleet-d-1-node-02" rsc="jetty-clone"/>
+      </constraints></configuration>)");
+  ASSERT_TRUE(cib.ok()) << cib.status();
+  ASSERT_THAT(cib->Ours(), SizeIs(1));
+  EXPECT_EQ(cib->Ours()[0].id(), "jettyfleet-d-1-node-02");
+}
+
 TEST(CibDocumentTest, AFenceDeviceOfATemplateIsOne) {
   const std::string device = R"(
       <template id="power" class="stonith" type="fence_ipmilan"><instance_attributes id="p-i">
