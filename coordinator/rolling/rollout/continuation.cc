@@ -88,6 +88,10 @@ absl::StatusOr<v1::DrillSpec> ContinuationOf(const Operation& rollout) {
   v1::DrillSpec spec = rollout.spec;
   *spec.mutable_rollout()->mutable_continues() = MakePredecessor(rollout.id, rollout.spec.rollout().continues());
   if (was_refused && rollout.spec.rollout().has_continues()) return spec;
+  if (rollout.end.has_value() && rollout.end->state() == v1::OPERATION_STATE_ABORTED) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "operation ", rollout.id, " was aborted, so there is nothing to resume; repeat the command that started it"));
+  }
   if (!rollout.end.has_value() || !Pauses(rollout, rollout.end->state())) {
     return absl::FailedPreconditionError(
         absl::StrCat("operation ", rollout.id,

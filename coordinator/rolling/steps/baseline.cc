@@ -112,7 +112,7 @@ StepResult RecordAuditBaseline(const NodeRun& run, absl::Time deadline, StepCont
   if (context->now < deadline)
     return StepResult::Waiting("agents to report the initial state for the audit").Until(deadline);
   return StepResult::Failed(v1::RESULT_CODE_AGENT_NOT_REPORTING,
-                            absl::StrCat("the pre-drill state needed to audit ", run.node,
+                            absl::StrCat("the initial state needed to audit ", run.node,
                                          " could not be recorded: ", baseline.status().message()));
 }
 

@@ -78,8 +78,7 @@ TEST(Continuation, OnlyWhatPausedAtAFailureGoesOn) {
       {"it is to stop", [](Records* r) { SpecOf(r)->set_on_failure(v1::ON_FAILURE_STOP); },
        "did not pause after a failure"},
       {"an operator ended it",
-       [](Records* r) { r->back().mutable_operation_ended()->set_state(v1::OPERATION_STATE_ABORTED); },
-       "did not pause after a failure"},
+       [](Records* r) { r->back().mutable_operation_ended()->set_state(v1::OPERATION_STATE_ABORTED); }, "was aborted"},
       {"every node is done",
        [](Records* r) {
          for (v1::JournalRecord& record : *r) {

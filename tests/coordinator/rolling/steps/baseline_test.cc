@@ -151,7 +151,7 @@ std::vector<DecideCase> CasesWithAudits() {
        With(baseline, With(Looked("node-01/before", "node-01", absl::Seconds(7)),
                            Looked("node-01/before", "node-02", absl::Seconds(7)))),
        [](ClusterView* v) { v->nodes["node-03"].connected = false; }, absl::Seconds(41),
-       "stop GATE: the pre-drill state needed to audit node-01 could not be recorded: the agent of node "
+       "stop GATE: the initial state needed to audit node-01 could not be recorded: the agent of node "
        "node-03 is not connected\n"},
   };
 }
