@@ -16,8 +16,12 @@ A `DURATION`, such as `90` (seconds), `500ms`, `2min`, `1m30s` or `1d`, is at mo
 `--within`, a plain number means days. A description's `deploy` block changes the defaults of deployments.
 `jettyfleet-agent` has [commands of its own](install.md#the-agents-commands).
 """
-# The help indents a name by two columns, and its explanation by thirty.
-ENTRY = re.compile(r"^  (\S.{0,26}?) {1,}(?<=^.{30})(\S.*(?:\n {30}.*)*)|^  (\S.*)((?:\n {30}.*)*)", re.M)
+# The help indents a name by two columns, and its explanation by thirty. A longer name has its explanation below it, and
+# may itself have a blank just before that column: in a range or a list of choices, or before a range or REQUIRED.
+ENTRY = re.compile(r"^  (\S.{0,26}?) +(?<=^.{30})(?!\[|REQUIRED|[- \d]*\]|[\w, -]*})"
+                   r"(\S.*(?:\n {30}.*)*)|^  (\S.*)((?:\n {30}.*)*)", re.M)
+# A name that is too long for one line continues after a comma in its list of choices, or with REQUIRED.
+BREAK_IN_NAME = re.compile(r"(?<=,)\n  (?=\S)|\n  (?=REQUIRED$)", re.M)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -30,7 +34,7 @@ class Command:
 def _entries(text: str) -> list[tuple[str, str]]:
     """Returns the name and the explanation of each option or subcommand."""
     return [((short or long).strip(), " ".join((beside or below).split()))
-            for short, beside, long, below in ENTRY.findall(text)]
+            for short, beside, long, below in ENTRY.findall(BREAK_IN_NAME.sub(" ", text))]
 
 
 def _help(client: pathlib.Path, *words: str) -> str:
@@ -57,7 +61,7 @@ def _option_rows(text: str) -> list[str]:
     rows = []
     for name, meaning in _entries(text.split("\nUsage:")[1]):
         if not name.startswith(("-h,", "--help-all")):
-            shown = re.sub(r"UINT:INT in \[(\d+) - (\d+)\]", r"\1..\2", name).replace("TEXT:", "").replace("UINT", "N")
+            shown = re.sub(r"U?INT:INT in \[(\d+) - (\d+)\]", r"\1..\2", name).replace("TEXT:", "").replace("UINT", "N")
             rows.append(f"| `{shown}` | {_cell(meaning)} |")
     return rows
 
