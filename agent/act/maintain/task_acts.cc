@@ -98,8 +98,11 @@ void Withdraw(const MaintenanceFiles& files, const std::string& why) {
   if (const absl::Status written = files.Write(*record); !written.ok()) LogError(written.message());
 }
 
-v1::TaskPlan PlanOf(const CommandResult& asked) {
+}  // namespace
+
+v1::TaskPlan ParseTaskPlan(const CommandResult& asked) {
   v1::TaskPlan plan;
+  int left_out = 0;
   for (const absl::string_view line : absl::StrSplit(asked.out, '\n', absl::SkipEmpty())) {
     if (absl::StartsWith(line, "unfinished: ")) plan.set_unfinished(true);
     const std::optional<std::string> warning = WarningIn(line);
@@ -109,16 +112,17 @@ v1::TaskPlan PlanOf(const CommandResult& asked) {
       if (!name.empty()) plan.add_unavailable(name);
     } else if (plan.lines_size() < kMostPlanLines) {
       plan.add_lines(MaskedLine(line));
+    } else {
+      ++left_out;
     }
   }
+  if (left_out > 0) plan.add_lines(absl::StrCat("(further lines that are not shown: ", left_out, ")"));
   plan.set_nothing_to_do(asked.exit_code == kNothingToDo && !plan.unfinished());
   const std::optional<std::string> due = WhyRebootIsDue({});
   plan.set_reboot_due(asked.exit_code == kRebootNeeded || due.has_value() ? v1::ANSWER_YES : v1::ANSWER_NO);
   if (plan.reboot_due() == v1::ANSWER_YES) plan.set_reboot_reason(due.value_or("the task expects one"));
   return plan;
 }
-
-}  // namespace
 
 Task<std::string> WhyNoReboot(Tools& tools) {
   const CommandResult target = co_await tools.Run(ShowRebootTarget());
@@ -240,7 +244,7 @@ Task<v1::ActionResult> PlanTask(Tools& tools, std::string maintainer, std::strin
     co_return Refused(MaskedLine(absl::StripPrefix(why, absl::StrCat("exit ", asked.exit_code, ": "))));
   }
   v1::ActionResult result = Done();
-  *result.mutable_task_plan() = PlanOf(asked);
+  *result.mutable_task_plan() = ParseTaskPlan(asked);
   const bool reboots = act.reboot() == v1::REBOOT_POLICY_ALWAYS ||
                        (act.reboot() != v1::REBOOT_POLICY_NEVER && result.task_plan().reboot_due() == v1::ANSWER_YES);
   if (!reboots) co_return result;

@@ -30,6 +30,9 @@ v1::ActionResult RestoreNodeOut(const std::string& state_dir, const std::string&
 // Refused where nobody has this host out by hand in that operation. It needs neither quorum nor a lock.
 Task<v1::ActionResult> ReturnNode(Tools& tools, std::string state_dir, std::string operation_id);
 
+// Reads the answer of a task's program to `plan`. If the answer is too long, the last line says how much is missing.
+v1::TaskPlan ParseTaskPlan(const CommandResult& asked);
+
 // `maintainer`: the path of jettyfleet-maintain. The program runs in a unit of its own, as the task will: the agent's
 // restrictions would show it another host. Refused, with the program's last words, where it cannot say what it would
 // do; also where a reboot is to follow and the host would refuse it.

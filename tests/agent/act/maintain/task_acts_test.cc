@@ -50,6 +50,18 @@ TEST(WhyNoRebootTest, ItNamesWhatIsInTheWay) {
   }
 }
 
+TEST(ParseTaskPlanTest, SaysHowManyLinesAreNotShown) {
+  CommandResult asked{.exit_code = 0};
+  for (int number = 1; number <= 200; ++number) asked.out += "package-" + std::to_string(number) + " 1.0 -> 1.1\n";
+  EXPECT_EQ(ParseTaskPlan(asked).lines_size(), 200);
+
+  asked.out += "zlib1g 1.0 -> 1.1\nzstd 1.0 -> 1.1\nwarning: a package is held\n";
+  const v1::TaskPlan plan = ParseTaskPlan(asked);
+  ASSERT_EQ(plan.lines_size(), 201);
+  EXPECT_TRUE(plan.lines(200).ends_with("not shown: 2)")) << plan.lines(200);
+  EXPECT_EQ(plan.warnings_size(), 1);
+}
+
 TEST(ReturnNodeTest, OnlyWhatSomebodyHasTakenOutIsGivenBack) {
   char directory[] = "/tmp/return_node_test_XXXXXX";
   ASSERT_NE(mkdtemp(directory), nullptr);
