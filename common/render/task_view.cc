@@ -126,8 +126,9 @@ std::vector<std::string> TaskNotes(const v1::OperationReport& report) {
     if (IsUnderWay(fact) && !fact.out_by().empty()) {
       notes.push_back(absl::StrCat("'jettyfleet node back ", node.node(), "' returns it to service"));
     } else if (IsUnderWay(fact)) {
+      const bool may_need_repair = fact.phase() == v1::MaintenanceFact::PHASE_UNFIT;
       notes.push_back(absl::StrCat(node.node(), " is still ", TaskPhaseText(fact), fact.problem().empty() ? "" : ": ",
-                                   fact.problem(), "; it will return to service automatically"));
+                                   fact.problem(), may_need_repair ? "" : "; it will return to service automatically"));
     } else if (node.serves() == v1::ANSWER_NO) {
       notes.push_back(
           absl::StrCat(node.node(), " is not serving; 'jettyfleet status ", report.spec().cluster(), "' says why"));

@@ -149,8 +149,8 @@ std::optional<v1::Remark> PauseRemark(const Operation& rollout, v1::OperationSta
         absl::StrCat("'", RollbackByIdCommand(rollout.id), "' restores the previous release on the changed nodes"));
   }
   if (ways.empty()) return std::nullopt;
-  return MakeRemark(v1::REMARK_CODE_PAUSED_AFTER_FAILURE,
-                    absl::StrCat("the rollout is paused: ", absl::StrJoin(ways, "; ")));
+  const char* const state = left.empty() ? "the rollout has no node left to continue with" : "the rollout is paused";
+  return MakeRemark(v1::REMARK_CODE_PAUSED_AFTER_FAILURE, absl::StrCat(state, ": ", absl::StrJoin(ways, "; ")));
 }
 
 }  // namespace jettyfleet

@@ -45,8 +45,8 @@ StepResult CheckMaintenanceWindow(const std::set<std::string>& remaining, const 
     return StepResult::Done();
   return StepResult::Failed(
       v1::RESULT_CODE_WINDOW_CLOSED,
-      absl::StrCat("drilling another node could take ", absl::FormatDuration(LongestVisit(spec)),
-                   ", but the schedule's window closes before then; not drilled: ", absl::StrJoin(remaining, ", ")));
+      absl::StrCat("another node could take ", absl::FormatDuration(LongestVisit(spec)),
+                   ", but the schedule's window closes before then; nodes left out: ", absl::StrJoin(remaining, ", ")));
 }
 
 std::vector<std::string> ChooseNextGroup(std::set<std::string> remaining, const StepContext& context) {

@@ -145,9 +145,12 @@ std::string ExplainLateTask(const NodeRun& run, const StepContext& context) {
   if (task != nullptr && task->phase() == v1::MaintenanceFact::PHASE_REBOOT) {
     return "the node did not come back in time after its reboot; check its console";
   }
-  return absl::StrCat("task ", context.op.spec.rollout().task().name(), " exceeded its time limit",
-                      task == nullptr || task->problem().empty() ? "" : absl::StrCat(": ", task->problem()),
-                      "; the task is not killed, and the node returns to service automatically when the task ends");
+  const std::string late =
+      absl::StrCat("task ", context.op.spec.rollout().task().name(), " exceeded its time limit",
+                   task == nullptr || task->problem().empty() ? "" : absl::StrCat(": ", task->problem()));
+  // The program has ended in this phase, and the agent's problem says what keeps the node out.
+  if (task != nullptr && task->phase() == v1::MaintenanceFact::PHASE_UNFIT) return late;
+  return absl::StrCat(late, "; the task is not killed, and the node returns to service automatically when it ends");
 }
 
 }  // namespace

@@ -96,6 +96,9 @@ TEST(TaskViewTest, WhatIsLeftToDoHasItsCommand) {
   night.mutable_nodes(1)->mutable_maintenance()->set_phase(v1::MaintenanceFact::PHASE_TASK);
   EXPECT_THAT(TaskNotes(night),
               Contains(HasSubstr("node-02 is still running os-update; it will return to service automatically")));
+  night.mutable_nodes(1)->mutable_maintenance()->set_phase(v1::MaintenanceFact::PHASE_UNFIT);
+  night.mutable_nodes(1)->mutable_maintenance()->set_problem("packages are half configured: libfoo");
+  EXPECT_THAT(TaskNotes(night), Contains(testing::EndsWith("packages are half configured: libfoo")));
 }
 
 TEST(TaskViewTest, BothReportsHaveIt) {

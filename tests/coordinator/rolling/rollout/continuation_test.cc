@@ -97,6 +97,15 @@ TEST(Continuation, OnlyWhatPausedAtAFailureGoesOn) {
   }
 }
 
+TEST(Continuation, ARolloutWithoutANodeLeftIsNotCalledPaused) {
+  Records records = PausedRollout();
+  EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED), HasSubstr("is paused"));
+  for (v1::JournalRecord& record : records) {
+    if (record.has_nodes_planned()) record = Planned({"node-01"});
+  }
+  EXPECT_THAT(NextStepText(OperationFrom(records, Noon()), v1::OPERATION_STATE_FAILED), HasSubstr("no node left"));
+}
+
 TEST(Continuation, PartsAreNumbered) {
   const std::string first = "ro-20261123-174201-ab12";
   Operation part = OperationFrom(PausedRollout(), Noon());

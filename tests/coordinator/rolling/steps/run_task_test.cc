@@ -36,6 +36,16 @@ TEST(RunTaskTest, ALimitThatPassedTellsWhatRuns) {
               HasSubstr("stop DEADLINE: node node-01: task os-update exceeded"));
 }
 
+TEST(RunTaskTest, ANodeWithHalfConfiguredPackagesIsNotSaidToReturnByItself) {
+  const std::string decided = Decided(TaskUnderWay(), absl::Hours(3), [](Situation* situation) {
+    RunTask(situation);
+    v1::MaintenanceFact* const task = situation->nodes["node-01"].report.mutable_maintenance();
+    task->set_phase(v1::MaintenanceFact::PHASE_UNFIT);
+    task->set_problem("packages are half configured: libfoo");
+  });
+  EXPECT_THAT(decided, AllOf(HasSubstr("stop DEADLINE"), HasSubstr("libfoo"), Not(HasSubstr("automatically"))));
+}
+
 TEST(RunTaskTest, ATaskThatIsToldAgainHasItsWholeTime) {
   Records records = TaskUnderWay();
   v1::JournalRecord told = records[records.size() - 3];
