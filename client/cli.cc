@@ -367,7 +367,8 @@ class CommandLine {
     CLI::Option* const id = report->add_option("id", given_.id, "The operation's ID (default: the newest)");
     AddClusterOption(report);
     CLI::Option* const since =
-        report->add_option("--since", given_.since, "First day: a date (2026-01-01), or how long ago (90d)");
+        report->add_option("--since", given_.since,
+                           "First day: a date (2026-01-01), or how long ago (90d); not with an ID or --cluster");
     since->excludes(id)->excludes("--cluster");
     report->add_option("--until", given_.until, "Last day (default: today)")->needs(since);
     html_.push_back(report);
@@ -580,7 +581,8 @@ class CommandLine {
                     RunScheduleList, only);
     add("history", "Show the result of each scheduled drill, and the reason for any missed drill", RunScheduleHistory,
         only);
-    CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause, only);
+    CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause,
+                                "Only this cluster (default: all, but --schedule needs one)");
     pause->add_option("--until", given_.until,
                       "End of the pause: a date, a time ('2027-01-07 08:00') or a duration (36h) (default: until "
                       "schedule resume)");
