@@ -37,6 +37,7 @@ constexpr char kFooter[] =
     "denied; 4 refused.\n";
 
 constexpr char kWhichCluster[] = "The cluster, if there are several";
+constexpr char kOnlyCluster[] = "Only this cluster (default: all clusters)";
 
 // Reads a command line into `settings`, a command and its arguments. CLI11 reports by exceptions; they end in Parse.
 class CommandLine {
@@ -250,8 +251,8 @@ class CommandLine {
                                      {"junit", Output::kJunit},
                                      {"html", Output::kHtml}};
     AddChoiceOption(app_, "-o,--output",
-                    "Output format: text (alias: table), json, junit (check, drill show and rollout show only) or html "
-                    "(report only)",
+                    "Output format: text (alias: table), json (not every command), junit (check, drill show and "
+                    "rollout show only) or html (report only); no junit or html for waves",
                     outputs, [this](Output output) { settings_.output = output; });
     AddDurationOption(app_, "--timeout", "Maximum time to wait for a response, such as 10s",
                       [this](absl::Duration timeout) { settings_.timeout = timeout; });
@@ -289,8 +290,8 @@ class CommandLine {
                         choice == DefaultRollout::kDeploymentInEffect
                             ? "The rollout's id (default: the newest deployment that is still in effect)"
                         : choice == DefaultRollout::kNewestAnywhere
-                            ? "The rollout's id (default: the newest)"
-                            : "The rollout's id (default: the one that is running or paused)");
+                            ? "The rollout's id, required for waves (default: the newest)"
+                            : "The rollout's id, required for waves (default: the running or paused one)");
     AddClusterOption(command);
     return command;
   }
@@ -312,7 +313,7 @@ class CommandLine {
 
   void AddWait(CLI::App* start) {
     CLI::Option* const wait = AddDurationOption(
-        *start, "--wait", "Maximum time to wait for another operation on the cluster to end (default: do not wait)",
+        *start, "--wait", "Maximum time to wait for another operation on a single cluster (default: do not wait)",
         [this](absl::Duration time) { given_.wait = time; });
     if (CLI::Option* const many = start->get_option_no_throw("--selector")) wait->excludes(many);
   }
@@ -340,15 +341,16 @@ class CommandLine {
     AddRestartOptions(*Add(app_, "restart", "Restart Jetty on one node at a time", restart), &given_, &deploy_);
     CLI::App* const releases =
         AddAboutCluster(app_, "releases", "Show what runs where, since when, and what came before", RunReleases,
-                        "Only this cluster (default: all clusters)");
+                        kOnlyCluster);
     AddSelector(releases)->excludes("cluster");
     releases->add_flag("--history", given_.with_history, "List the earlier releases and failed deployments too");
     CLI::App* const status = AddAboutCluster(
         app_, "status",
-        "Show the state of each node in a cluster; without CLUSTER, show the ten least healthy clusters", RunStatus);
+        "Show the state of each node in a cluster; without CLUSTER, the ten least healthy clusters (JSON: all)",
+        RunStatus);
     status->add_flag("--plugin", given_.as_plugin, "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
     CLI::App* const watch =
-        Add(app_, "watch", "Follow a deployment, patch night, restart or drill to its end", RunWatch);
+        Add(app_, "watch", "Follow a deployment, patch night, restart or drill until it ends or pauses", RunWatch);
     watch->add_option("id", given_.id, "The operation's ID (default: the newest)");
     AddClusterOption(watch);
     AddReport();
@@ -385,14 +387,15 @@ class CommandLine {
     AddAboutCluster(app_, "verify", "Verify on every node that the cluster is serving and matches its description",
                     RunVerify);
     CLI::App* const events =
-        AddAboutCluster(app_, "events", "Print what happened in the fleet, and who did it", RunEvents);
+        AddAboutCluster(app_, "events", "Print what happened in the fleet, and who did it", RunEvents, kOnlyCluster);
     events->add_flag("--follow", given_.events.follow, "Keep printing new events");
     events->add_option_function<std::string>(
         "--since", [this](const std::string& text) { SetEventsSince(text); },
         "Only events since this time: a UTC date or time ('2027-01-07 08:00'), or a duration before now (2h, 2d)");
     events
         ->add_option("--last", given_.events.last,
-                     "Show only this many of the most recent events (default on a terminal, without --since: 50)")
+                     "Show only this many of the newest events (default for text on a terminal, without --since or "
+                     "--after: 50)")
         ->check(CLI::Range(1, 10'000));
     events->add_flag(
         "--details", given_.events.details,
@@ -400,10 +403,10 @@ class CommandLine {
     events->add_option("--after", given_.events.after, "Only events after this sequence number, as shown by --details");
     CLI::App& evidence =
         AddFamily(app_, "evidence", "Show thread dumps and other diagnostics of instances that stopped responding");
-    AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList);
+    AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList, kOnlyCluster);
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
-    AddClusterOption(shown);
+    shown->add_option("--cluster", given_.cluster, "Ignored");
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
     CLI::App* const test = Add(access, "test", "Show what a user may do on each cluster", RunAccessTest);
     test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");
@@ -492,7 +495,7 @@ class CommandLine {
     CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
     AddDescription(apply);
     apply->add_flag("--allow-disruption", given_.allow_disruption,
-                    "Also run steps that stop a running instance; the affected node is drained first");
+                    "Also run steps that stop instances on a single node, which is drained first");
     AddDurationOption(*apply, "--wait",
                       "Maximum time to keep trying while it is refused, as it is during another operation or until "
                       "a new node has joined (default: do not wait)",
@@ -543,12 +546,12 @@ class CommandLine {
     CLI::App& drill = AddFamily(app_, "drill", "Failover drills: take nodes out one by one and bring them back");
     AddDrillStart(AddAboutCluster(drill, "start", "Start a drill and follow it", RunDrillStart));
     AddLocal(drill, "scenarios", "List the drill scenarios; needs no coordinator", RunDrillScenarios);
-    AddAboutCluster(drill, "list", "List the newest 200 drills and rollouts", RunDrillList);
-    AddShowOptions(AddAboutDrill(drill, "show", "Show a drill's progress, node by node", RunDrillShow));
+    AddAboutCluster(drill, "list", "List the newest 200 drills and rollouts", RunDrillList, kOnlyCluster);
+    AddShowOptions(AddAboutDrill(drill, "show", "Show a drill's progress", RunDrillShow));
     AddAboutDrill(drill, "watch", "Follow a drill to its end", RunDrillWatch);
     AddWhy(AddAboutDrill(drill, "abort", "Stop a drill and put its healthy nodes back in service", RunDrillAbort),
            true);
-    html_.push_back(AddAboutDrill(drill, "report", "Show how long each step of a drill took, and the client impact",
+    html_.push_back(AddAboutDrill(drill, "report", "Show how long each step took on one cluster, and what clients got",
                                   RunDrillReport));
     CLI::App* const compare = Add(drill, "compare", "Compare a drill with an earlier one", RunDrillCompare);
     compare->add_option("before", given_.earlier_id,
@@ -566,21 +569,21 @@ class CommandLine {
     AddDetach(start);
     AddWait(start);
     start->add_flag("--dry-run", given_.dry_run,
-                    "Show the node order, gate results and Pacemaker's predicted actions, without changing anything");
+                    "Only show the node order, gate results and Pacemaker's predicted actions; with -l, just the "
+                    "clusters");
   }
 
   void AddSchedule() {
     CLI::App& schedule = AddFamily(app_, "schedule", "Show and control scheduled drills");
-    const char* const only = "Only this cluster (default: all clusters)";
     const auto add = [&](const char* name, const char* what, Command run, const char* which) {
       CLI::App* const command = AddAboutCluster(schedule, name, what, run, which);
       command->add_option("--schedule", given_.schedule, "The schedule's name (default: all schedules)");
       return command;
     };
     AddAboutCluster(schedule, "list", "Show when each schedule's next drill begins, and anything that blocks it",
-                    RunScheduleList, only);
-    add("history", "Show the result of each scheduled drill, and the reason for any missed drill", RunScheduleHistory,
-        only);
+                    RunScheduleList, kOnlyCluster);
+    add("history", "Show the results of recent scheduled drills, and why any were missed", RunScheduleHistory,
+        kOnlyCluster);
     CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause,
                                 "Only this cluster (default: all, but --schedule needs one)");
     pause->add_option("--until", given_.until,
@@ -588,7 +591,7 @@ class CommandLine {
                       "schedule resume)");
     pause->add_option("--why", given_.why, "The reason, shown with the pause")->required();
     CLI::App* const resume = add("resume", "Resume schedules that are paused, or suspended after a failed drill",
-                                 RunScheduleResume, "The cluster; omit it to end a fleet-wide pause");
+                                 RunScheduleResume, "The cluster; omit it only to end a fleet-wide pause");
     AddWhy(resume, false);
     CLI::App* const now =
         AddAboutCluster(schedule, "run-now", "Start a schedule's drills now, outside its window", RunScheduleNow);
@@ -626,20 +629,21 @@ class CommandLine {
                       "Maximum time the node stays out of service, even if jettyfleet is down (default 30m)",
                       [times](absl::Duration lease) { *times->mutable_lease() = ToProto(lease); });
     AddDurationOption(*drain, "--deadline",
-                      "Maximum time to drain; open connections then get up to 30s more (default 30s, or longer with "
-                      "--min and --idle)",
+                      "Maximum time to drain, plus a check port's notices_within; open connections then get up to 30s "
+                      "more (default 30s, or longer with --min and --idle)",
                       [times](absl::Duration deadline) { *times->mutable_deadline() = ToProto(deadline); });
     AddDurationOption(*drain, "--min", "Minimum time to drain, even if no connection is open",
                       [times](absl::Duration least) { *times->mutable_min() = ToProto(least); });
     AddDurationOption(*drain, "--idle",
-                      "Drain until the server has received no request for this long; not with nginx or a check port",
+                      "Drain until the server has received no request for this long; not with nginx, a check port or a "
+                      "driver without request counts",
                       [times](absl::Duration idle) { *times->mutable_idle() = ToProto(idle); });
 
     AddAboutNode(route, "restore", "Put a drained node back in service on every load balancer, if it is healthy",
                  RunRouteRestore);
     AddRouteShift(
         Add(route, "shift",
-            "Put drained nodes back in service step by step, starting with a small share of traffic (HAProxy only)",
+            "Put drained nodes back in service with a growing share of traffic (only with HAProxy and one application)",
             RunRouteShift));
   }
 
@@ -657,7 +661,7 @@ class CommandLine {
         ->allow_extra_args(false);
     AddDurationOption(*shift, "--hold", "How long to monitor each step (default 10s)",
                       [this](absl::Duration hold) { given_.route.hold = hold; });
-    shift->add_option("--budget-failures", given_.route.budget_failures, "Failed requests allowed in total")
+    shift->add_option("--budget-failures", given_.route.budget_failures, "Failed test requests allowed in total")
         ->capture_default_str();
     AddWhy(shift, true);
   }
@@ -683,25 +687,27 @@ class CommandLine {
         Add(archive, "remove", "Remove one version of an archive, unless an operation needs it", RunArchiveRemove);
     remove->add_option("name", given_.name, "The archive's name")->required();
     remove->add_option("version", given_.version, "The version to remove")->required();
-    remove->add_option("--why", given_.why, "The reason, for the coordinator's log");
+    remove->add_option("--why", given_.why, "The reason, for the journal");
   }
 
   void AddRollout() {
     CLI::App& rollout =
         AddFamily(app_, "rollout", "Deploy or patch many clusters in waves, or deploy several archives together");
     AddRolloutStart(AddAboutCluster(
-        rollout, "plan", "Show the order in which nodes would be updated, without changing anything", RunRolloutPlan));
+        rollout, "plan", "Only show the order in which nodes (in waves: clusters) would be updated", RunRolloutPlan));
     CLI::App* const start = AddAboutCluster(rollout, "start", "Start a rollout and follow it", RunRolloutStart);
     AddRolloutStart(start);
     AddWhy(start, false);
     AddDetach(start);
     AddWait(start);
-    start->add_flag("--dry-run", given_.dry_run, "Show the order in which nodes would be updated, and change nothing");
-    AddAboutCluster(rollout, "list", "List the newest 200 rollouts", RunRolloutList);
-    AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory);
-    AddShowOptions(AddAboutRollout(rollout, "show", "Show a rollout's progress, node by node", RunDrillShow));
-    html_.push_back(
-        AddAboutRollout(rollout, "report", "Show how long each step took, and what clients got", RunDrillReport));
+    start->add_flag("--dry-run", given_.dry_run,
+                    "Only show the order in which nodes (in waves: clusters) would be updated");
+    AddAboutCluster(rollout, "list", "List the newest 200 rollouts", RunRolloutList, kOnlyCluster);
+    AddAboutCluster(rollout, "history", "Show who deployed which version, when and why", RunRolloutHistory,
+                    kOnlyCluster);
+    AddShowOptions(AddAboutRollout(rollout, "show", "Show a rollout's progress", RunDrillShow));
+    html_.push_back(AddAboutRollout(
+        rollout, "report", "Show how long each step took on one cluster, and what clients got", RunDrillReport));
     AddAboutRollout(rollout, "watch", "Follow a rollout to its end", RunDrillWatch);
     AddWhy(AddAboutRollout(rollout, "abort", "Stop a rollout; nodes that have the new release keep it", RunAbort,
                            DefaultRollout::kToStop),
@@ -718,7 +724,7 @@ class CommandLine {
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
     back->add_flag(
         "--skip-smoke-test", given_.skip_smoke_test,
-        "Return the nodes to service without a smoke test; use it if the previous release cannot pass the test");
+        "Return the nodes to service without a smoke test, if the previous release cannot pass it; not for waves");
     AddWhy(back, false);
     AddDetach(back);
     MarkAsEarlierNames(rollout, {"plan", "history", "report", "watch", "abort"});

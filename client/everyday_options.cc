@@ -62,7 +62,8 @@ void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* 
   HideOptionsExcept(command, {"canary", "pause-after-canaries", "no-canary", "bake", "resource"});
   command.add_option(
       "file", arguments->file,
-      "A WAR, a jar, a tree as tar or zip, a configuration directory, or the NAME:VERSION of a stored archive");
+      "A WAR, a jar, a tree as tar or zip, a configuration directory, or the NAME:VERSION of a stored archive (then "
+      "--cannot-go-back, --kind, --name and --version are ignored)");
   AddClusterArgument(command, &arguments->cluster);
   command.add_option("--name", arguments->name, "The release's name (default: from the file's name)");
   command.add_option("--version", arguments->version, "The version (default: from the file's name or its manifest)");
@@ -87,7 +88,7 @@ void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
   command.add_flag(
       "--skip-smoke-test", arguments->skip_smoke_test,
-      "Return the nodes to service without a smoke test; use it if the previous release cannot pass the test");
+      "Return the nodes to service without a smoke test, if the previous release cannot pass it");
   command.add_option("--why", arguments->why, "The reason, for the journal");
   AddJunitFile(command, deploy);
 }

@@ -63,13 +63,14 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
           [spec](const std::vector<std::string>& nodes) {
             for (const std::string& node : nodes) spec->add_nodes(node);
           },
-          "Only this node; may be repeated (default: all nodes that run an instance, and for a task the others too; "
-          "the DC last)")
+          "Only this node of a single cluster; may be repeated (default: all nodes that run an instance, and for a "
+          "task the others too; the DC last, unless broken)")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows may be the cluster
   start.add_flag_callback(
       "--without-fencing", [spec] { spec->set_without_fencing(true); },
-      "Allow a two-node cluster without fencing; this risks split brain if the nodes lose contact");
+      "Allow a two-node cluster without fencing, except in drills that may fence; this risks split brain if the nodes "
+      "lose contact");
   start.add_option_function<uint32_t>(
       "--min-serving", [spec](uint32_t value) { spec->set_min_serving(value); },
       "Minimum number of other instances that must be serving while a node is out of service (default: the "
@@ -77,8 +78,8 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
   const Choices<v1::ReturnPolicy> returns = {{"stay", v1::RETURN_POLICY_STAY}, {"require", v1::RETURN_POLICY_REQUIRE}};
   AddChoiceOption(start, "--return",
                   "Whether an instance that moved to a spare node must move back when its original node returns to "
-                  "service. stay: the instance may remain on the spare node; require: the original node must run an "
-                  "instance again (default: require for deployments, otherwise stay)",
+                  "service. stay: it may remain there; require: the original node must run an instance again "
+                  "(default: require for deployments, otherwise stay)",
                   returns, [spec](auto policy) { spec->set_return_policy(policy); });
 }
 
@@ -89,17 +90,19 @@ void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
                     "2m for an injected fault, 30m for a task)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
   AddDurationOption(start, "--drain-deadline",
-                    "Maximum time for each of the two phases of a drain; open requests get up to twice this time to "
-                    "finish (default 20s, or longer with --drain-min and --drain-idle)",
+                    "Maximum time for each of the two phases of a drain, plus a check port's notices_within; open "
+                    "requests get up to twice this time (default 20s, or longer with --drain-min and --drain-idle)",
                     [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
   AddDurationOption(start, "--drain-idle",
-                    "Drain until the server has received no request for this long; not with nginx or a check port",
+                    "Drain until the server has received no request for this long; not with nginx, a check port or a "
+                    "driver without request counts",
                     [spec](absl::Duration value) { *spec->mutable_drain_idle() = ToProto(value); });
   AddDurationOption(start, "--step-deadline",
-                    "Maximum time for each step that has no time limit of its own (default 1m; longer if the "
-                    "application starts slowly or Pacemaker's stop timeout is longer; 5m if the node may be fenced)",
+                    "Maximum time for each step without a limit of its own (default 1m; longer for a slow or "
+                    "unmeasured start, a long stop timeout or several applications; at least 5m for a task or if the "
+                    "node may be fenced)",
                     [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
   AddDurationOption(start, "--gate-deadline",
                     "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout); "
@@ -133,14 +136,14 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
         spec->mutable_budget()->set_lost_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Maximum number of lost sessions (default: no limit, but 0 with --budget-regressed)");
+      "Maximum number of lost test sessions (default: no limit, but 0 with --budget-regressed)");
   start.add_option_function<uint32_t>(
       "--budget-regressed",
       [spec](uint32_t value) {
         spec->mutable_budget()->set_regressed_sessions(value);
         spec->mutable_budget()->set_judge_sessions(true);
       },
-      "Maximum number of sessions that may revert to an older state (default: no limit, but 0 with --budget-lost)");
+      "Maximum number of test sessions that revert to an older state (default: no limit, but 0 with --budget-lost)");
   AddDurationOption(
       start, "--budget-gap", "Maximum time during which test traffic gets no response (default: no limit)",
       [spec](absl::Duration value) {
@@ -273,8 +276,8 @@ void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
           "--waves",
           [spec](const std::vector<std::string>& waves) { spec->mutable_waves()->Assign(waves.begin(), waves.end()); },
           "Update the clusters in waves, given as cumulative counts or percentages (1,10%,100%) or as labels "
-          "(ring=early). Each wave starts after the previous one. Without -l, all clusters are candidates; those in no "
-          "wave are left out")
+          "(ring=early). Clusters in no wave are left out. Without -l, this option, --at-once, --max-failed, "
+          "--wave-bake or --take-back selects all clusters")
       ->delimiter(',')
       ->allow_extra_args(false);
   AddDurationOption(command, "--wave-bake",
@@ -298,13 +301,14 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
             }
             for (const std::string& node : nodes) spec->mutable_rollout()->add_canary_nodes(node);
           },
-          "Canary nodes, which are updated first: either a node name (may be repeated), or a number N for the first N "
-          "nodes in the usual order")
+          "Nodes to update first, after any broken ones: a name (may be repeated; not in waves), or a number N for the "
+          "first N in the usual order")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
       "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
-      "Pause once the canaries are serving (default: one canary), until 'deploy --continue' or 'rollout resume'");
+      "Pause once the canaries are serving (default: one canary; waves, tasks and restarts need --canary), until "
+      "'deploy --continue' or 'rollout resume'");
   command
       .add_flag_callback(
           "--no-canary", [spec] { spec->mutable_rollout()->set_without_canaries(true); },
@@ -318,7 +322,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
           "(default 1)")
       ->check(CLI::Range(1, 16));
   AddDurationOption(command, "--bake",
-                    "How long to monitor each updated node before moving on to the next (default: 10s after the first "
+                    "Minimum time to monitor each updated node before the next (default: 10s after the first "
                     "and the last node, and after the others until the change has been seen to work; 2m after each "
                     "with alerts.stop_on)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
@@ -331,9 +335,10 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
   AddChoiceOption(
       command, "--on-failure",
-      "What to do if the rollout fails. rollback: roll back all changed nodes (default if the release is at fault); "
-      "pause: keep the changes until you continue or roll back (default if the change may not be the cause); stop: "
-      "keep the changes and end the rollout (default if a task or restart is at fault)",
+      "What to do if the rollout fails. rollback: roll back all changed nodes, unless that cannot help (default if the "
+      "release is at fault and can go back); pause: keep the changes until you continue or roll back (default if the "
+      "change may not be the cause); stop: keep the changes and end the rollout (default if a task or restart is at "
+      "fault)",
       ways, [spec](auto way) { spec->mutable_rollout()->set_on_failure(way); });
   const Choices<v1::SmokeTestMode> modes = {
       {"no-trial", v1::SMOKE_TEST_MODE_NO_TRIAL}, {"off", v1::SMOKE_TEST_MODE_OFF}, {"on", v1::SMOKE_TEST_MODE_ON}};

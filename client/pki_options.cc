@@ -16,7 +16,8 @@ void AddIssueOptions(CLI::App* issue, Arguments* arguments) {
   CLI::Option_group* const where = issue->add_option_group("output");
   where->add_option("--out", arguments->out, "Where to write ca.pem, cert.pem and key.pem");
   where->add_option("--bundle", arguments->pki.bundle,
-                    "Write them and the coordinator's address into this one file, for JETTYFLEET_CREDENTIALS");
+                    "Write them and the coordinator's address into this one file, for JETTYFLEET_CREDENTIALS "
+                    "(operators and viewers only)");
   where->require_option(1);
   issue->add_option("--days", arguments->pki.days, "Validity period in days")
       ->transform(DurationAsDays)
@@ -91,14 +92,16 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
                   arguments);
   CLI::App* const show = add("show", "Show a certificate's identity and validity", RunPkiShow);
   show->add_option("file", arguments->file, "A certificate in PEM format")->required();
-  CLI::App* const deny =
-      add("deny", "Revoke certificates; without --name or --serial, resend the deny list to the coordinator", RunDeny);
+  CLI::App* const deny = add(
+      "deny", "Revoke certificates, except the coordinator's; without --name or --serial, resend the deny list to it",
+      RunDeny);
   AddAccessOptions(deny, /*least=*/0, arguments);
   AddAccessOptions(add("allow", "Undo `pki deny`", RunAllow), /*least=*/1, arguments);
   AddHostsOptions(add("hosts", "Create a file for each host, for use with `jettyfleet-agent join`", RunPkiHosts),
                   arguments);
   AddAuthority(add("list", "List all certificates issued by the CA", RunPkiList), arguments);
-  AddRenewOptions(add("renew", "Renew certificates that expire soon or have expired", RunRenew), arguments);
+  AddRenewOptions(add("renew", "Renew certificates that expire soon or have expired, unless revoked", RunRenew),
+                  arguments);
 }
 
 }  // namespace jettyfleet
