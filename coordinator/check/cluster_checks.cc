@@ -330,8 +330,8 @@ std::vector<Check> ClusterChecks() {
   return {
       {"cluster.quorum", v1::SEVERITY_FATAL, "The cluster has quorum",
        "which node crm_mon reports as DC, and the output of corosync-quorumtool on that node",
-       "Without quorum Pacemaker starts nothing. CIB changes made in a minority partition may overwrite the majority's "
-       "when the nodes rejoin.",
+       "By default, Pacemaker starts nothing without quorum. CIB changes made in a minority partition may overwrite "
+       "the majority's when the nodes rejoin.",
        "run 'corosync-quorumtool -s' on each node; bring back missing nodes", Quorum, nullptr},
       {"cluster.one-dc", v1::SEVERITY_FATAL, "Every node reports the same DC",
        "the DC that each node's crm_mon reports", "If the cluster is partitioned, each partition elects its own DC.",
@@ -347,7 +347,7 @@ std::vector<Check> ClusterChecks() {
        Certificates, nullptr},
       {"cluster.agent-warnings", v1::SEVERITY_WARNING, "No agent has a warning",
        "each agent's settings, its check ports, and whether an installed upgrade would start",
-       "The host works, but it shows more than it should, or its agent may not start again.",
+       "The host works, but it shows more than it should, a setting is invalid, or its agent may not start again.",
        "do what the warning says on that host", HostWarnings, nullptr},
       {"cluster.nodes", v1::SEVERITY_FATAL, "Every node is online", "crm_mon on the DC",
        "Other nodes carry the load of a node that is offline or in standby. On a node in maintenance mode, Pacemaker "
@@ -359,13 +359,13 @@ std::vector<Check> ClusterChecks() {
        "In maintenance mode Pacemaker does not recover failed resources.",
        "end maintenance mode when work on the cluster is finished", Maintenance, nullptr},
       {"cluster.quorum-margin", v1::SEVERITY_WARNING, "Quorum survives the loss of a node",
-       "the votes and flags that corosync-quorumtool reports",
-       "If the cluster has no votes to spare, it loses quorum when one more node fails, and every instance stops.",
+       "the votes and flags that corosync-quorumtool reports; with two_node, having quorum is enough",
+       "Without spare votes, quorum is lost when one more node fails, and by default every instance stops.",
        "bring back missing nodes; 'corosync-quorumtool -s' lists the current members", QuorumMargin, nullptr},
       {"cluster.fencing", v1::SEVERITY_FATAL, "Fencing is enabled and a fence device is started",
        "the property stonith-enabled, stonith resources in the CIB, and their state in crm_mon; an SBD watchdog counts "
        "too",
-       "Without fencing, a hung node may go on writing, and Pacemaker waits for it indefinitely.",
+       "Without fencing, a hung node may go on writing. If fencing fails, Pacemaker waits indefinitely.",
        "configure a working fence device ('pcs stonith list' shows the fence agents), then enable fencing", Fencing,
        nullptr},
       {"cluster.clocks", v1::SEVERITY_FATAL, "All clocks agree", "each node's clock, compared with the coordinator's",
@@ -400,8 +400,8 @@ std::vector<Check> ClusterChecks() {
        "Once an upgraded node is DC, nodes with the older version may be unable to rejoin if they leave the cluster.",
        "upgrade the other nodes, one at a time (/usr/share/doc/jettyfleet*/reference/nodes.md)", OneVersion, nullptr},
       {"cluster.self-updates", v1::SEVERITY_WARNING, "No node installs updates automatically",
-       "the enabled timers of unattended-upgrades and dnf-automatic",
-       "Automatic updates restart Corosync and Pacemaker on every node within the same hour.",
+       "the enabled timers of unattended-upgrades and dnf-automatic, if they install updates",
+       "An automatic update of Corosync or Pacemaker restarts it on every node within the same hour.",
        "run 'systemctl disable --now TIMER' on that node, and install updates with 'jettyfleet patch CLUSTER' "
        "(/usr/share/doc/jettyfleet*/patch.md)",
        SelfUpdates, nullptr},

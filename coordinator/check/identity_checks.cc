@@ -432,7 +432,7 @@ std::vector<Check> IdentityChecks() {
        "identity.configuration. A node's own name, address and worker name may differ, as may files that match "
        "identity.may_differ",
        "A setting that is missing on one node goes unnoticed until that node is the only one in service.",
-       "run 'jettyfleet check --diff'; make the files the same, or add them to identity.may_differ", nullptr,
+       "run 'jettyfleet check CLUSTER --diff'; make the files the same, or add them to identity.may_differ", nullptr,
        Configuration},
       {"identity.java", v1::SEVERITY_WARNING, "Every node runs the same Java",
        "the 'release' file of the Java installation in use",
@@ -442,7 +442,7 @@ std::vector<Check> IdentityChecks() {
        "One version may be unable to read sessions that the other has written.", "install the same Jetty on every node",
        nullptr, Jetty},
       {"identity.packages", v1::SEVERITY_WARNING, "All nodes have the same package versions",
-       "the package versions of Pacemaker, Corosync, pcs, Java and Jetty",
+       "the package versions of Pacemaker, Corosync, pcs, resource-agents, systemd, HAProxy, OpenJDK and Jetty",
        "With mixed versions, Pacemaker is limited to the features of the oldest version.",
        "run 'jettyfleet patch CLUSTER', which updates one node at a time", Packages, nullptr},
       {"identity.kernel", v1::SEVERITY_INFO, "Every node runs the same kernel", "uname and os-release",

@@ -34,8 +34,8 @@ std::vector<Check> DescriptionChecks() {
        "drilled_every in the description, and when the last drill of each scheduled scenario passed",
        "A passed drill proves only that the cluster could survive the loss of a node at that time. Later changes may "
        "break failover.",
-       "run 'jettyfleet drill start CLUSTER --scenario evict --why TEXT'; 'jettyfleet schedule history CLUSTER' shows "
-       "why scheduled drills did not pass",
+       "run 'jettyfleet drill start CLUSTER --scenario evict --why TEXT', or the overdue scenario; 'jettyfleet "
+       "schedule history CLUSTER' shows why scheduled drills did not pass",
        Drilled, nullptr},
   };
 }

@@ -293,8 +293,7 @@ std::vector<Check> PathChecks() {
        "give each node its own directory, or list the path under paths.shared", nullptr, LocalType},
       {"paths.proven", v1::SEVERITY_FATAL, "No two nodes share a directory",
        "whether nodes can see each other's marker files in the paths and release directories",
-       "The file system type does not always reveal that a directory is shared: a bind mount of a shared directory "
-       "looks local.",
+       "A shared directory can have a local file system type, as when containers share it by a bind mount.",
        "run 'findmnt -T PATH' on both nodes; give each node its own directory, or list the path under paths.shared",
        nullptr, Proven},
       {"paths.shared", v1::SEVERITY_WARNING, "Shared paths are the same directory on every node",
@@ -302,9 +301,9 @@ std::vector<Check> PathChecks() {
        "If the share is not mounted, the application writes into an empty local directory.",
        "mount the share on that node", nullptr, SharedIsShared},
       {"paths.own-disk", v1::SEVERITY_FATAL, "No two nodes mount the same disk",
-       "World Wide Name or serial number of each disk and UUID of its file system, compared between nodes (udev)",
-       "Mounting a local file system on two hosts corrupts it. The check for shared directories (paths.proven) cannot "
-       "detect a shared disk.",
+       "World Wide Name or serial number of each path's disk and UUID of its file system, compared between nodes "
+       "(udev)",
+       "Mounting a local file system on two hosts corrupts it. The check paths.proven cannot detect a shared disk.",
        "unmount the file system on one of the nodes immediately", nullptr, OwnDisk},
       {"paths.space", v1::SEVERITY_FATAL, "Disks have enough free space",
        "free bytes and inodes of each path's file system (statfs)",

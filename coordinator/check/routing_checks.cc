@@ -167,7 +167,7 @@ Verdict Reach(const CheckInput& input) {
 
 std::vector<Check> RoutingChecks() {
   static constexpr char kConfig[] =
-      "compare the backend's configuration with the output of 'jettyfleet route render'";
+      "compare the backend's configuration with 'jettyfleet route render haproxy -f cluster.yaml' (or nginx, apache)";
   return {
       {"routing.described", v1::SEVERITY_WARNING, "Load balancers are described", "load_balancers in the description",
        "Before a node is taken out of service, it is drained only on the load balancers that the description lists.",
@@ -181,13 +181,15 @@ std::vector<Check> RoutingChecks() {
        "'status' must list all of them",
        Servers, nullptr},
       {"routing.addresses", v1::SEVERITY_FATAL, "Each server has the address of its own node",
-       "addresses of the load balancer's servers, compared with the description and with the nodes' actual addresses",
+       "the server addresses that the load balancer reports, compared with the description and the nodes' actual "
+       "addresses",
        "If a server has another node's address, jettyfleet drains the wrong node.", kConfig, Addresses, nullptr},
       {"routing.up", v1::SEVERITY_FATAL, "Every server is up",
-       "each server's status and last health check, compared with where instances run",
+       "each server's status and last health check, compared with where instances run; a spare node's server may be "
+       "down",
        "The load balancer sends no requests to a server that it considers down.",
-       "run 'jettyfleet route show' and 'jettyfleet check --only resource.instances', then 'jettyfleet check --only "
-       "http'",
+       "run 'jettyfleet route show CLUSTER' and 'jettyfleet check CLUSTER --only resource.instances', then "
+       "'jettyfleet check CLUSTER --only http'",
        Up, nullptr},
       {"routing.left-out", v1::SEVERITY_WARNING, "No server is drained or has a reduced weight",
        "the load balancer's administrative states and weights, and jettyfleet's leases",
@@ -205,8 +207,8 @@ std::vector<Check> RoutingChecks() {
        "node is identified by a cookie or traffic.node_pattern, or else by the counters of the load balancer or of the "
        "node's agent",
        "Clients may be unable to reach a node even though the cluster reports it as healthy.",
-       "run 'jettyfleet route show'. If the load balancer chooses the node by the client's address, one host cannot "
-       "test this; silence the check in the description",
+       "run 'jettyfleet route show CLUSTER'. If the load balancer chooses the node by the client's address, one host "
+       "cannot test this; silence the check in the description",
        Reach, nullptr},
       SavedStatesCheck(),
       BalancerSettingsCheck(),

@@ -296,7 +296,7 @@ std::vector<Check> SessionChecks() {
       "upstream without a backup server, and set sessions.affinity in the description";
   return {
       {"sessions.declared", v1::SEVERITY_WARNING, "The description states how sessions are kept",
-       "the 'sessions' section of the description", "The other session checks depend on the 'sessions' section.",
+       "the 'sessions' section of the description", "The other session checks depend on it.",
        "add 'sessions' to the description (/usr/share/doc/jettyfleet*/reference/cluster-yaml.md)", nullptr, Declared},
       {"sessions.mode", v1::SEVERITY_FATAL, "Jetty keeps sessions as described",
        "session modules, XML and properties of Jetty's configuration on each node",
@@ -315,8 +315,9 @@ std::vector<Check> SessionChecks() {
       {"sessions.stale-copies", v1::SEVERITY_FATAL, "No node answers from a stale cached session",
        "the session cache in Jetty's configuration, and the affinity in the description",
        "Jetty's default cache keeps returning a session that another node has since changed. Updates are lost.",
-       "run 'java -jar start.jar --add-to-start=session-cache-null' on every node, or use affinity", nullptr,
-       StaleCopies},
+       "run 'java -jar start.jar --add-to-start=session-cache-null' on every node and set sessions.cache_null, or use "
+       "affinity",
+       nullptr, StaleCopies},
       {"sessions.flushed", v1::SEVERITY_WARNING, "Sessions are stored before the response is sent",
        "jetty.session.flushOnResponseCommit, with an external store and no affinity",
        "By default Jetty stores a session after sending the response. The next request may reach another node before "
@@ -337,7 +338,8 @@ std::vector<Check> SessionChecks() {
        "check the network between that node and the session store, and check sessions.store_address in the description",
        nullptr, StoreReachable},
       {"sessions.affinity", v1::SEVERITY_FATAL, "Clients keep their sessions",
-       "the sessions of four test clients, each with its own cookies; n/a if traffic.url starts no session",
+       "the sessions of four test clients at the top-level traffic.url, even for other applications; n/a if it starts "
+       "no session",
        "If affinity is configured but does not work, users are logged out repeatedly.", kAffinity, nullptr, Affinity},
   };
 }

@@ -196,13 +196,14 @@ std::vector<Check> UnitChecks() {
        "At boot, systemd would start the unit before the cluster has decided where it may run.",
        "run 'systemctl disable UNIT', or 'jettyfleet apply', which does the same", nullptr, NotAtBoot},
       {"unit.started-by", v1::SEVERITY_WARNING, "No timer or other unit starts the unit",
-       "the unit's TriggeredBy and WantedBy properties", "A timer that starts the unit interferes with the cluster.",
+       "the unit's TriggeredBy, WantedBy, RequiredBy, UpheldBy and BoundBy properties, except targets",
+       "A timer that starts the unit interferes with the cluster.",
        "run 'systemctl disable --now TIMER'", nullptr, NoTimers},
       {"unit.restart", v1::SEVERITY_WARNING, "systemd does not restart the unit",
        "the unit's Restart= setting, on nodes where it is running",
        "If systemd restarts the unit automatically, Pacemaker does not notice that the unit failed.",
-       "Pacemaker sets Restart=no when it next starts the unit, as in 'jettyfleet restart'; if the setting remains, "
-       "remove the drop-in that has it",
+       "Pacemaker sets Restart=no when it next starts the unit, as in 'jettyfleet restart CLUSTER'; if the setting "
+       "remains, remove the drop-in that has it",
        nullptr, NoRestart},
       {"unit.remains-active", v1::SEVERITY_FATAL, "The unit stops when Jetty exits",
        "the unit's RemainAfterExit property",
@@ -212,8 +213,9 @@ std::vector<Check> UnitChecks() {
        nullptr, EndsWithJetty},
       {"unit.stop-timeout", v1::SEVERITY_WARNING, "systemd's stop timeout is shorter than the cluster's",
        "TimeoutStopSec, compared with the timeout of the stop operation",
-       "If stopping takes longer than the cluster's timeout, the node is fenced.",
-       "increase operations.stop.timeout in the description and run 'jettyfleet apply', or decrease TimeoutStopSec",
+       "With fencing enabled, a node is fenced if stopping takes longer than the cluster's timeout.",
+       "increase operations.stop.timeout in the description and run 'jettyfleet apply -f cluster.yaml', or decrease "
+       "TimeoutStopSec",
        nullptr, StopTimeout},
   };
 }

@@ -19,11 +19,13 @@ names where required. Run it before and after you change a cluster.
 |---|---|
 | `--all` | also lists the checks that passed |
 | `--only AREA`, `--only ID` | reports only the given checks, such as `--only ports` or `--only ports.bound` |
-| `--diff` | shows how configuration files differ, with secrets masked |
+| `--diff` | shows how up to 20 configuration files differ, with secrets masked |
 | `--rehash` | recomputes the checksum of every file; takes up to five minutes |
 | `--watch [--interval 10s]` | repeats the checks and prints only changes; keeps running if the coordinator restarts |
 | `--list`, `--explain ID` | lists all checks, or explains one |
 | `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Checks that are silenced or do not apply are reported as skipped, and those of severity *info* pass |
+
+`-o junit` excludes `--watch`, `--list` and `--explain`.
 
 | severity | meaning |
 |---|---|
@@ -31,10 +33,9 @@ names where required. Run it before and after you change a cluster.
 | warning | The problem would make the next failure worse, or could hide a failure. |
 | info | The finding is for information only. |
 
-A check whose result could not be observed is **unknown**. Unknown counts as not passed, and the finding gives the
-reason. The exit code is 0 if every check passed. Checks that are silenced or have severity *info* are not counted. The
-description can [silence a check or lower its severity](cluster-yaml.md#check-keys) for a limited time. Such a
-check is still carried out and listed.
+A check whose result could not be observed is **unknown**. It counts as not passed, and the finding gives the reason.
+The exit code is 0 if every check passed, except those that are silenced or have severity *info*. The description can
+[silence a check or lower its severity](cluster-yaml.md#check-keys) for a limited time.
 
 ## Checks that do not apply
 
@@ -46,13 +47,13 @@ JSON they appear as passed, with `notApplicable` set.
 |---|---|
 | `identity.jetty` | always; `identity.archives` compares the jars or WARs instead |
 | `identity.configuration` | if the application has no environment file, no Tomcat `conf` directory, and nothing under `identity.configuration` |
-| `paths.proven` | if neither the unit nor `paths` names a directory that the application writes to |
+| `paths.proven` | if the unit and `paths` name no writable directory, and Tomcat's `logs` and `work` are absent |
 | `sessions.mode`, `.worker-names`, `.stale-copies`, `.flushed`, `.file-store`, `.second-level` | always; `sessions.affinity` measures whether clients keep their sessions |
 | `sessions.login-loop` | if the description specifies an external session store and no affinity |
-| `sessions.store-reachable` | if the description does not specify an external session store |
+| `sessions.store-reachable` | if `sessions` specifies neither an external store nor `store_address` |
 
-These checks report unknown if jettyfleet cannot tell which kind of server a node runs, for example because the node's
-agent is too old.
+If a node's kind of server is unknown, for example because its agent is too old, these checks report unknown for
+what they cannot read.
 
 ## Commands in a remedy
 
@@ -69,15 +70,15 @@ Otherwise the remedy says `no command is offered` and gives one of these reasons
 
 | reason | what to do |
 |---|---|
-| `would stop`, `would demote`, `would fence` | Make the change at a time when the disruption is acceptable, or first remove the cause of the disruption. |
+| `would stop`, `would demote`, `would fence` | Make the change when a disruption is acceptable, or remove its cause. |
 | `would not help` | The finding has another cause, for example a setting on a group or in the resource defaults. |
 | `cannot be predicted while` | Pacemaker never stops an unmanaged resource, so the simulation would not show the disruption. First end maintenance mode, or make the resource managed again. |
 | `could not be tried` | See the error in the message. The agent on the DC must not be older than the coordinator. |
 | `was not tried` | Further simulations are skipped once they have taken 45 seconds in total, or while an operation is waiting for the check. Fix the other findings, and check again. |
 | `while operation` | Wait until the operation has ended. |
 
-Each finding's commands are simulated separately, against the current state of the cluster, so run the check again after
-each fix. A simulation uses only the information that Pacemaker has. It cannot tell whether a failed start will succeed
+Each finding's commands are simulated separately, against the cluster's current state, so check again after
+each fix. A simulation uses only what Pacemaker knows. It cannot tell whether a failed start will succeed
 next time, or what was changed manually in maintenance mode. Nothing is simulated for checks that pass or are silenced.
 
 ## Requirements
@@ -86,39 +87,40 @@ next time, or what was changed manually in maintenance mode. Nothing is simulate
 |---|---|
 | files, paths, packages | `jettyfleet-inspect`, which is installed with the agent |
 | whether the application can write | a running unit, because access is tested as the unit's user in the unit's own mount namespace |
-| affinity and reachability | `traffic.url` in the description, because both are measured with test requests |
+| affinity and reachability | `load_balancers` and the top-level `traffic.url`, for test requests |
 | whether a server's forwarded address is right | `addresses` in the description |
 
-If one of these is missing, the checks that need it report unknown.
+A check that lacks one of these reports unknown.
 
 ## What it does on the nodes
 
 - **Marker files.** In each directory that the application writes to, or whose files the check compares between nodes,
   every node creates a file `jettyfleet-marker-…` with two comment lines. If another node sees the file, the directory
-  is shared. The files are removed right after the check, when the caller disconnects, or when the agent starts. If the
-  application is listing the directory just then, the removal waits up to 0.8 s for it. A timer removes leftovers within
-  minutes. Nothing else is changed.
+  is shared. Archives found only through the JVM get no marker. The files are removed right after the check, or when the
+  caller disconnects. If the application is listing the directory, the removal waits up to 0.8 s. A timer or the agent
+  removes leftovers within minutes. Nothing else is changed.
 - **Directories that Jetty lists at its start.** Jetty exits if a file disappears from `modules`, `resources` or `lib`
-  while it lists them. They get a marker only if they are on a network file system or a bind mount, or if `paths`
+  while it lists them. They get a marker only if they are on a bind mount or not on a local disk, or if `paths`
   or the unit names them.
 - **Exploded applications.** Jetty deploys a directory in `webapps` again when its entries change, so the marker goes
   into its `WEB-INF`. A directory without `WEB-INF` gets no marker. Its mount decides instead: it counts as shared
   if two nodes have the same directory of one file server. The result is unknown on a type of file system that may be
   local or shared, such as most FUSE types.
-- **Requests.** New clients request `traffic.url` until every node has answered, then four clients send four requests
-  each. If the URL names a load balancer's host, this is repeated for the others.
-- **Files.** Jetty's files are read with the permissions of Jetty's user. They are read as root only if no other user
-  can replace them. An unchanged file is read again every four to seven days. Reading stops after ten seconds; the
-  remaining files are reported as unknown, and the next check continues with them.
+- **Requests.** New clients request `traffic.url` until every node has answered, for at most ten seconds and twelve
+  clients per node. Then four clients send four requests each, or `traffic.requests` at least twice. If the URL names a
+  load balancer's host, this is repeated for the others.
+- **Files.** Jetty's files are read as Jetty's user. They are read as root only if no other user
+  can replace them. An unchanged file is read again every four to seven days. Without `--rehash`, reading stops after
+  seven seconds; the remaining files are unknown, and the next check continues with them.
 - **Secrets** are masked before they leave the node. Masking covers private keys, credentials in URLs, and the values of
-  settings with names such as `DB_PASS`, `STOP.KEY`, `api.key` or `clientSecret`. It applies to files (including XML),
-  the unit's environment and the unit's command lines. A secret with an unusual name is not masked, nor are settings
-  that only refer to one, such as `keyStorePath`. A masked value appears as `***` and four hexadecimal
-  digits, so you can still see whether it differs between nodes. If a file is not world-readable, `--diff` masks each
-  entire line in this way. Only names that identify the node remain visible, after the masked line.
+  settings with names such as `DB_PASS`, `STOP.KEY`, `api.key` or `clientSecret`, but not `keyStorePath`. It applies to
+  files (including XML) and to the unit's environment and command lines. A secret with an unusual name is not masked. A
+  masked value appears as `***` and four hexadecimal digits, which show whether it differs between nodes. If a file is
+  not world-readable, `--diff` masks each entire line in this way. Only names that identify the node remain visible,
+  after the masked line.
 
 All nodes are checked at the same time, using only data collected after you started the command. If a cluster is being
-checked already, new commands wait and share the next run's results.
+checked already, new commands wait and share a later run.
 
 The rest of this page lists every check. `scripts/print-reference` generates it from the code.
 )md";
