@@ -63,7 +63,7 @@ void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* 
   command.add_option(
       "file", arguments->file,
       "A WAR, a jar, a tree as tar or zip, a configuration directory, or the NAME:VERSION of a stored archive (then "
-      "--cannot-go-back, --kind, --name and --version are ignored)");
+      "--kind, --name and --version are ignored)");
   AddClusterArgument(command, &arguments->cluster);
   command.add_option("--name", arguments->name, "The release's name (default: from the file's name)");
   command.add_option("--version", arguments->version, "The version (default: from the file's name or its manifest)");

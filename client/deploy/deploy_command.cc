@@ -82,6 +82,23 @@ ExitCode Push(DeploymentRun& run, const Arguments& arguments, ReleaseName* relea
   return kExitYes;
 }
 
+// Only an upload can mark a version. Without the mark, a failure would be rolled back against the user's wish.
+ExitCode CheckMarkOfStoredArchive(Session& session, const ReleaseName& release) {
+  v1::ListArchivesRequest request;
+  request.set_name(release.name);
+  v1::ListArchivesResponse stored;
+  if (const grpc::Status listed = session.Call(&v1::ArchiveService::Stub::ListArchives, request, &stored); !listed.ok())
+    return session.Fail(listed);
+  const bool lacks_mark = absl::c_any_of(stored.entries(), [&release](const v1::ArchiveEntry& entry) {
+    return entry.version() == release.version && !entry.cannot_go_back();
+  });
+  if (!lacks_mark) return kExitYes;
+  return FailUsage(session.console(),
+                   absl::StrCat(release.name, ":", release.version,
+                                " was stored without --cannot-go-back, which only an upload can add; deploy its file "
+                                "with that option"));
+}
+
 // Of several deployments that are running or paused, the one with that version is meant.
 const v1::ReleaseStatus* FindOpenDeployment(const v1::ClusterStatus& cluster, const std::string& resource,
                                             const std::string& version) {
@@ -155,6 +172,8 @@ ExitCode RunDeploy(Session& session, const Arguments& given, const DeployArgumen
   if (!NamesStoredArchive(arguments.file)) {
     if (const ExitCode pushed = Push(run, arguments, &release, arguments.rollout.mutable_rollout()); pushed != kExitYes)
       return pushed;
+  } else if (arguments.cannot_go_back) {
+    if (const ExitCode marked = CheckMarkOfStoredArchive(session, release); marked != kExitYes) return marked;
   }
   arguments.cluster = run.cluster().cluster();
   arguments.rollout.mutable_rollout()->set_name(release.name);

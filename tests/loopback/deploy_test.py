@@ -41,6 +41,16 @@ class DeployTest(FleetTest):
         entry = json.loads(self.succeeds("archive", "list", "-o", "json"))["entries"][0]
         self.assertFalse(entry.get("cannotGoBack"))
 
+    def test_cannot_go_back_is_not_ignored_for_a_stored_version(self):
+        file = self.war("a-1.0.war", "1")
+        self.client("deploy", file, *NO_WAIT)
+        unmarked = self.client("deploy", "a:1.0", "--cannot-go-back", *NO_WAIT)
+        self.assertEqual(unmarked.returncode, 2, unmarked)
+        self.assertIn("deploy its file", unmarked.stderr)
+        self.client("deploy", file, "--cannot-go-back", *NO_WAIT)
+        # The command now gets as far as the cluster, which has no agents.
+        self.assertEqual(self.client("deploy", "a:1.0", "--cannot-go-back", *NO_WAIT).returncode, REFUSED)
+
     def test_only_a_web_application_replaces_a_war(self):
         with zipfile.ZipFile(self.folder / "app-1.0-javadoc.jar", "w") as jar:
             jar.writestr("index.html", "<p>Javadoc</p>")
