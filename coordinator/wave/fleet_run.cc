@@ -235,7 +235,8 @@ std::vector<v1::FleetPart> FleetRun::BeginMore(const Tally& tally, const Look& l
     const auto again = again_at_.find(part.cluster());
     if (again != again_at_.end() && now < again->second) continue;
     const ClusterNow seen = look(part.cluster());
-    if (!seen.blackout.empty() || !seen.holder.empty()) {
+    // A blackout prevents new changes. It must not keep a bad release in service.
+    if ((!seen.blackout.empty() && !takes_back()) || !seen.holder.empty()) {
       Set(i, part.state(),
           seen.holder.empty() ? seen.blackout
                               : absl::StrCat(OperationKindOf(seen.holder), " ", seen.holder, " is using the cluster"));

@@ -157,6 +157,17 @@ TEST_F(FleetRunTest, AClusterThatPausedAtAFailureGoesOnUnderAnotherId) {
   EXPECT_EQ(TakingBack(run_->operation(), "fr-2", now_).parts(2).rolls_back(), "ro-1-part2");
 }
 
+TEST_F(FleetRunTest, ABlackoutDoesNotHoldUpARollback) {
+  Begin();
+  Step();
+  End("a", kFailed);
+  Step();
+  clusters_["a"].blackout = "blackout until 2027-01-07: stocktaking";
+  v1::FleetOperation rollback = TakingBack(run_->operation(), "fr-2", now_);
+  run_.emplace(std::move(rollback));
+  EXPECT_THAT(Step(), ElementsAre("a"));
+}
+
 TEST_F(FleetRunTest, WhoCannotBeginNowWaitsAndSaysWhy) {
   clusters_["a"].blackout = "blackout until 2027-01-07: stocktaking";
   Begin();
