@@ -26,6 +26,12 @@ Verdict Described(const CheckInput& input) {
   return Passed(absl::StrCat(input.view.description.load_balancers_size(), " described"));
 }
 
+std::vector<std::string> NodesThatNeedAServer(const CheckInput& input, const v1::LoadBalancerDescription& balancer) {
+  const v1::ResourceDescription* const resource = FindResource(input.view.description, balancer.resource());
+  if (resource == nullptr || resource->nodes().empty()) return NodesOf(input);
+  return {resource->nodes().begin(), resource->nodes().end()};
+}
+
 Verdict Servers(const CheckInput& input) {
   return OnEachBackend(
       input,
@@ -46,7 +52,7 @@ Verdict Servers(const CheckInput& input) {
             served.insert(node);
           }
         }
-        for (const std::string& node : NodesOf(input)) {
+        for (const std::string& node : NodesThatNeedAServer(input, *backend.described)) {
           if (KindOf(*backend.described).IsSteeredOnEachNode()) break;
           if (!backend.described->servers().contains(node)) wrong.push_back(absl::StrCat(node, " has no server"));
         }

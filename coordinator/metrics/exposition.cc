@@ -3,6 +3,7 @@
 #include <initializer_list>
 #include <vector>
 
+#include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
 #include "absl/strings/str_join.h"
@@ -50,15 +51,18 @@ double Seconds(absl::Time time) {
 
 enum class NodeState { kServing, kNotServing, kUnknown };
 
-// Of all that is described: what a spare does is as it should be, and no serving.
+// Of all that is described for the node: what a spare does is as it should be, and no serving.
 NodeState StateOf(const ClusterView& view, const HostView& host) {
   if (!host.connected || view.description.resources().empty()) return NodeState::kUnknown;
+  bool has_application = false;
   for (const v1::ResourceDescription& resource : view.description.resources()) {
+    if (!resource.nodes().empty() && !absl::c_linear_search(resource.nodes(), host.host)) continue;
+    has_application = true;
     const v1::Answer serves = NodeServes(host, resource, absl::InfinitePast()).answer;
     if (serves == v1::ANSWER_NO) return NodeState::kNotServing;
     if (serves != v1::ANSWER_YES) return NodeState::kUnknown;
   }
-  return NodeState::kServing;
+  return has_application ? NodeState::kServing : NodeState::kNotServing;
 }
 
 void AddClusters(const MetricsInput& input, std::string* out) {

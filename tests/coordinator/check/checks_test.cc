@@ -743,6 +743,12 @@ std::vector<Row> RoutingRows() {
        }},
       {"routing.servers", kNo, "node-02 has no server",
        [](HealthyCluster& c) { c.view.description.mutable_load_balancers(0)->mutable_servers()->erase(kTwo); }},
+      {"routing.servers", kYes, "node-01, node-03",
+       [](HealthyCluster& c) {
+         for (const char* const node : {"node-01", "node-03"}) c.view.description.mutable_resources(0)->add_nodes(node);
+         c.view.description.mutable_load_balancers(0)->mutable_servers()->erase(kTwo);
+         c.balancer().report.mutable_lb_servers()->DeleteSubrange(1, 1);
+       }},
       {"routing.servers", kNo, "backend reports leads to the same instances as web",
        [](HealthyCluster& c) {
          *c.balancer().report.add_lb_servers() = c.server(0);

@@ -164,6 +164,17 @@ TEST(HttpServer, AnAnswerMayGoOnUntilWhoAskedIsGone) {
   say("to nobody");
 }
 
+TEST(Exposition, ANodeNeedNotServeTheApplicationsOfOtherNodes) {
+  std::map<std::string, ClusterView> clusters{{"blue", DescribedCluster()}};
+  v1::ResourceDescription* const blog = clusters["blue"].description.add_resources();
+  blog->set_name("blog");
+  blog->set_unit("blog");
+  blog->add_nodes("node-03");
+  const std::string text = Exposition({clusters, {}, {}, absl::InfinitePast(), absl::InfinitePast(), {}, kAsked});
+  EXPECT_THAT(text, HasSubstr("jettyfleet_node_serving{cluster=\"blue\",node=\"node-01\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("jettyfleet_node_serving{cluster=\"blue\",node=\"node-03\"} 0\n"));
+}
+
 TEST(Exposition, SaysWhatOnlyWeKnow) {
   std::map<std::string, ClusterView> clusters{{"blue", DescribedCluster()}};
   HostView& away = clusters["blue"].nodes.at("node-03");
