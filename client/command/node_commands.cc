@@ -173,7 +173,7 @@ ExitCode RunNodeBack(Session& session, const Arguments& arguments) {
   }
   if (missing.empty()) return kExitYes;
   PrintError(session.console(),
-             absl::StrCat(node, " is still not serving after ", absl::FormatDuration(kReturn), ": ", missing));
+             absl::StrCat("gave up waiting for ", node, " after ", absl::FormatDuration(kReturn), ": ", missing));
   return kExitNo;
 }
 

@@ -38,6 +38,18 @@ std::optional<std::string> CommandToReplace(const v1::NodeHold& hold, const v1::
   return DeployCommand(view.cluster, archives);
 }
 
+// A test neither starts an application nor clears its failures in Pacemaker. A restart does both, and then tests it.
+bool NeedsRestart(const v1::NodeHold& hold, const ClusterView& view) {
+  const v1::ResourceDescription* const resource = FindResource(view, hold.resource());
+  const HostView* const host = ConnectedNode(view, hold.node());
+  const HostView* const dc = DcView(view);
+  if (resource == nullptr || host == nullptr || dc == nullptr) return false;
+  // Pacemaker records a crash only at its next monitor.
+  const v1::UnitFact* const unit = UnitOf(*host, *resource);
+  if (unit != nullptr && unit->active_state() == "failed") return true;
+  return !FailuresOf(dc->report.cluster(), *resource, hold.node()).empty();
+}
+
 std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const ClusterView& view) {
   if (hold.has_cleared_at() || hold.has_retest_requested_at()) return "";
   const std::string node_back = absl::StrCat("jettyfleet node back ", hold.node(), " --cluster ", view.cluster);
@@ -59,7 +71,9 @@ std::string CommandToEnd(const v1::NodeHold& hold, const HoldState& state, const
   if (hold.cause() == v1::QUARANTINE_CAUSE_FAILED_RELEASE) {
     return DeployCommand(view.cluster, {"FILE"});
   }
-  return hold.problem().empty() ? "" : node_back;
+  if (hold.problem().empty()) return "";
+  if (!NeedsRestart(hold, view)) return node_back;
+  return RestartCommand(view.cluster, view.description.resources_size() > 1 ? hold.resource() : "", hold.node());
 }
 
 // A cleared hold is still shown while its leases are being ended, so that nobody takes them for leftovers.

@@ -2,6 +2,7 @@
 
 #include "absl/algorithm/container.h"
 #include "absl/strings/str_cat.h"
+#include "common/hints.h"
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
@@ -151,6 +152,9 @@ v1::NextStep ChooseNextStep(const ClusterView& view, const v1::ClusterStatus& st
   }
   for (const v1::QuarantinedNode& quarantine : view.quarantined) {
     if (quarantine.next_command().empty() || IsWithAPerson(view, quarantine.node())) continue;
+    const std::string resource = view.description.resources_size() > 1 ? quarantine.resource() : "";
+    if (quarantine.next_command() == RestartCommand(view.cluster, resource, quarantine.node()))
+      return MakeStep(quarantine.next_command(), "restarts and tests the node; repair it first");
     const bool is_test = quarantine.next_command() == StepToReturn(view, quarantine.node()).command();
     return MakeStep(quarantine.next_command(),
                     is_test ? "tests the node again; repair it first" : "replaces the failed release");

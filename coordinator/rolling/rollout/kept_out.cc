@@ -88,8 +88,8 @@ std::vector<std::string> KeptOutRemarks(const Operation& operation, const v1::Cl
     } else if (operation.policy.release == Policy::Release::kNew && MayHaveChanged(operation, node)) {
       remarks.push_back(absl::StrCat(node, " stays in quarantine until a rollback or another rollout repairs it"));
     } else {
-      remarks.push_back(absl::StrCat(node, " stays in quarantine; when you have repaired it, 'jettyfleet node back ",
-                                     node, "' tests it again"));
+      remarks.push_back(absl::StrCat(node, " stays in quarantine; when you have repaired it, 'jettyfleet status ",
+                                     operation.cluster, "' names the command that tests it again"));
     }
   }
   return remarks;

@@ -56,6 +56,13 @@ TEST_F(QuarantineTest, AHealthyClusterIsLeftAlone) {
   EXPECT_THAT(events_, IsEmpty());
 }
 
+TEST_F(QuarantineTest, ANodeWhoseApplicationHasCrashedIsToBeRestarted) {
+  Quarantine(/*has_failed=*/true);
+  view().nodes.at("node-03").report.mutable_units(0)->set_active_state("failed");
+  Pass(absl::Minutes(1));
+  EXPECT_EQ(view().quarantined.at(0).next_command(), "jettyfleet restart c --node node-03");
+}
+
 TEST_F(QuarantineTest, AFailedNodeStaysOutUntilItPassesAfterNodeBack) {
   EXPECT_THAT(Quarantine(/*has_failed=*/true, absl::Minutes(2)), ElementsAre("maint node-03"));
   EXPECT_EQ(FromProto(last_action_.set_lb_server().duration()), absl::Minutes(30));

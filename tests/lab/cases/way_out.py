@@ -171,6 +171,19 @@ def test_full_a_node_that_a_task_has_made_worse_is_held_until_it_is_repaired(lab
     _is_healthy_on_one_release(lab)
 
 
+def test_full_a_node_that_crashes_since_a_task_is_restarted_when_it_is_repaired(lab):
+    _deploy_release_that_depends_on_its_host(lab)
+    with installed(lab, "breaks", f'#!/bin/sh\n[ "$1" = plan ] || touch {NEWER_SCHEMA}\n'):
+        for is_repaired_at_once in (True, False):
+            node = _ends(lab, lab.rollout_in_background("--task", "breaks", "--why", "lab test"), FAILED)["keptOut"][0]
+            if not is_repaired_at_once:
+                lab.wait_until("Pacemaker to record the crash",
+                               lambda: "failed action" in lab.jettyfleet("status").out, 60)
+            lab.must(node, "rm", NEWER_SCHEMA)
+            _follow_status(lab, f"{node} gets no traffic", f"restart {lab.name} --node {node}")
+            _is_healthy_on_one_release(lab)
+
+
 def test_full_a_rollback_to_a_release_that_no_longer_starts_stops_at_its_first_node(lab):
     _deploy_release_that_depends_on_its_host(lab)
     _ends(lab, _begin(lab, wars.counter, "--bake", "0s"), PASSED)
