@@ -103,7 +103,7 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
   if (!has_changed_a_node && !operation.spec.rollout().has_continues() && !completes_another) {
     // The nodes may have got the release from the site, or from a deployment that a restored backup lacks.
     if (state == v1::OPERATION_STATE_PASSED) RecordInHistory(operation, record);
-    if (state == v1::OPERATION_STATE_ABORTED) RecordEarlyAbort(operation, record);
+    if (state == v1::OPERATION_STATE_ABORTED || state == v1::OPERATION_STATE_FAILED) RecordEarlyStop(operation, record);
     return record->mutable_deployments()->RemoveLast();
   }
   deployment->set_is_partial(state == v1::OPERATION_STATE_PASSED && !HasReachedAllNodes(operation));

@@ -204,7 +204,7 @@ void AdoptHistories(const v1::ClusterHolds& replayed, v1::ClusterHolds* record) 
   }
 }
 
-void RecordEarlyAbort(const Operation& deployment, v1::ClusterHolds* record) {
+void RecordEarlyStop(const Operation& deployment, v1::ClusterHolds* record) {
   FindOrAddHistory(deployment.spec.resource(), record)->set_aborted_id(deployment.id);
 }
 

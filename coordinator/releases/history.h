@@ -42,8 +42,8 @@ void RecordInHistory(const Operation& operation, v1::ClusterHolds* record);
 // Completes the record of an earlier version with what `replayed` has, which was built from the journal.
 void AdoptHistories(const v1::ClusterHolds& replayed, v1::ClusterHolds* record);
 
-// Notes a deployment that was aborted before it had changed a node.
-void RecordEarlyAbort(const Operation& deployment, v1::ClusterHolds* record);
+// Notes a deployment that failed or was aborted before it had changed a node.
+void RecordEarlyStop(const Operation& deployment, v1::ClusterHolds* record);
 
 }  // namespace jettyfleet
 

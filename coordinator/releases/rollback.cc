@@ -352,8 +352,8 @@ absl::StatusOr<ReleasePlan> PlanRollbackOfResource(const v1::RollbackRolloutRequ
   }
   const std::string& aborted = HistoryOf(facts.view, request.resource()).aborted_id();
   if (request.to().empty() && !aborted.empty() && current->state() == v1::OPERATION_STATE_PASSED) {
-    return NothingToRollBack(absl::StrCat("the latest deployment, ", aborted,
-                                          ", was aborted before it had changed a node", kHowToGoFurther));
+    return NothingToRollBack(
+        absl::StrCat("the latest deployment, ", aborted, ", stopped before it had changed a node", kHowToGoFurther));
   }
   absl::StatusOr<ReleasePlan> undo = PlanUndo(current->operation_id(), request, facts);
   // A version that is named is meant for all nodes, also for those that the deployment has not changed.

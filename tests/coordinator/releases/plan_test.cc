@@ -64,7 +64,7 @@ class ReleasePlanTest : public testing::Test {
     return PlanRelease(request, {view_, store_, read, [this](absl::Time) { return catch_ups_; }});
   }
 
-  // Carries the operation out on `most` of its nodes, and ends it as aborted if that are not all.
+  // Carries the operation out on `most` of its nodes, and ends it with `early_end_` if that are not all.
   Operation Run(const v1::DrillSpec& spec, std::size_t most = 3) {
     Operation operation;
     operation.id = absl::StrCat("ro-", journal_.size() + 1);
@@ -103,7 +103,7 @@ class ReleasePlanTest : public testing::Test {
       if (part.size() > 0) store_.sizes[part.sha256()] = part.size();
     }
     const bool is_complete = operation.visits.size() == operation.nodes.size();
-    operation.end.emplace().set_state(is_complete ? v1::OPERATION_STATE_PASSED : v1::OPERATION_STATE_ABORTED);
+    operation.end.emplace().set_state(is_complete ? v1::OPERATION_STATE_PASSED : early_end_);
     operation.ended_at = now_ += absl::Minutes(1);
     if (!spec.rollout().catches_up()) RecordDeployment(operation, &record_);
     Observe();
@@ -189,6 +189,7 @@ class ReleasePlanTest : public testing::Test {
   std::map<std::string, std::map<std::string, std::string>> disks_;
   std::map<std::string, std::map<std::string, std::string>> marks_;
   std::string off_;
+  v1::OperationState early_end_ = v1::OPERATION_STATE_ABORTED;
   bool reports_releases_ = true;
   absl::Time now_ = Noon();
 };
@@ -203,10 +204,18 @@ TEST_F(ReleasePlanTest, ARepeatedRollbackGoesBackOnce) {
 TEST_F(ReleasePlanTest, ADeploymentThatWasStoppedBeforeItsFirstNodeLeavesNothingToRollBack) {
   Deploy("12");
   Deploy(SpecOf('3'), /*most=*/0);
-  EXPECT_THAT(RollBack(), HasSubstr("ro-3, was aborted before it had changed a node"));
+  EXPECT_THAT(RollBack(), HasSubstr("ro-3, stopped before it had changed a node"));
   EXPECT_EQ(Disks(), "222");
   EXPECT_EQ(RollBack("1"), "");
   EXPECT_EQ(Disks(), "111");
+}
+
+TEST_F(ReleasePlanTest, ADeploymentThatFailedBeforeItsFirstNodeLeavesNothingToRollBack) {
+  Deploy("12");
+  early_end_ = v1::OPERATION_STATE_FAILED;
+  Deploy(SpecOf('3'), /*most=*/0);
+  EXPECT_THAT(RollBack(), HasSubstr("NOTHING_TO_ROLL_BACK"));
+  EXPECT_EQ(Disks(), "222");
 }
 
 TEST_F(ReleasePlanTest, ADeploymentVisitsOnlyTheNodesThatDiffer) {
