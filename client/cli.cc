@@ -276,7 +276,7 @@ class CommandLine {
 
   CLI::App* AddAboutDrill(CLI::App& drill, const char* name, const char* what, Command run) {
     CLI::App* const command = Add(drill, name, what, run);
-    command->add_option("id", given_.id, "The drill's id (default: the cluster's latest operation)");
+    command->add_option("id", given_.id, "The drill's id (default: the latest drill or, except for abort, rollout)");
     AddClusterOption(command);
     return command;
   }

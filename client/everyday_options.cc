@@ -86,9 +86,8 @@ void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments
   command.add_option("--resource", arguments->resource, "The resource; optional if only one has deployments");
   command.add_flag("--force", arguments->force,
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
-  command.add_flag(
-      "--skip-smoke-test", arguments->skip_smoke_test,
-      "Return the nodes to service without a smoke test, if the previous release cannot pass it");
+  command.add_flag("--skip-smoke-test", arguments->skip_smoke_test,
+                   "Return the nodes to service without a smoke test, if the previous release cannot pass it");
   command.add_option("--why", arguments->why, "The reason, for the journal");
   AddJunitFile(command, deploy);
 }

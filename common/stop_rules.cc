@@ -60,8 +60,8 @@ constexpr StopRule kStopRules[] = {
      .cause = v1::StopRequested::CAUSE_BUDGET,
      .blame = v1::BLAME_CHANGE,
      .evidence = StopRule::Evidence::kFailureWithClients,
-     .meaning = "An updated node was [worse than the others](#real-traffic), or [a budget](#budgets) was exceeded. The "
-                "blame is unclear if only a default budget was exceeded, and no node was worse.",
+     .meaning = "An updated node was [worse than the others](#real-traffic), or [a budget](#budgets) was exceeded. A "
+                "default budget alone blames the change only if an updated node is down.",
      .advice =
          "Correct the release or the node. If the difference is intended, use the option that the message names."},
     {.code = v1::RESULT_CODE_UNEXPLAINED_ERRORS,
@@ -89,7 +89,7 @@ constexpr StopRule kStopRules[] = {
      .evidence = StopRule::Evidence::kNodeSeenFailing,
      .may_follow_from_site_problem = true,
      .meaning = "A step has not finished within its [time limit](#time-limits).",
-     .advice = "The message says what was awaited. Repair that, or raise `--step-deadline`."},
+     .advice = "The message says what was awaited. Repair that, or raise that limit."},
     {.code = v1::RESULT_CODE_WRONG_VERSION,
      .cause = v1::StopRequested::CAUSE_DEADLINE,
      .blame = v1::BLAME_CHANGE,
@@ -135,7 +135,7 @@ constexpr StopRule kStopRules[] = {
     {.code = v1::RESULT_CODE_CLUSTER_CHANGED,
      .cause = v1::StopRequested::CAUSE_CLUSTER,
      .may_follow_from_site_problem = true,
-     .meaning = "The cluster has lost quorum or the lock, the node that was being worked on has left, or [trouble "
+     .meaning = "For example, quorum or the lock is lost, the node that was being worked on has left, or [trouble "
                 "elsewhere](#trouble-elsewhere) has lasted. In a drill, any change of another node counts.",
      .advice = "Repair the cluster, and resume or start again."},
     {.code = v1::RESULT_CODE_START_FAILED,

@@ -34,7 +34,7 @@ std::string RenderSchedule(const v1::ScheduleStatus& schedule, bool colour) {
     const bool missed = !next.missed().empty();
     table.AddRow({{next.local()},
                   {DateTimeText(next.at())},
-                  missed ? Cell{absl::StrCat("no drill: ", next.missed()), Tone::kUnknown} : Cell{""}});
+                  missed ? Cell{absl::StrCat("will not start: ", next.missed()), Tone::kUnknown} : Cell{""}});
   }
   absl::StrAppend(&out, table.empty() ? absl::StrCat(kIndent, "the next window is not known yet\n")
                                       : table.Render(colour, kIndent));

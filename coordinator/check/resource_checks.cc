@@ -347,7 +347,7 @@ std::vector<Check> ResourceChecks() {
        OfPrimitive<Cloned>},
       {"resource.clone-settings", v1::SEVERITY_FATAL, "clone-max and clone-node-max are as described",
        "the clone's meta attributes",
-       "If clone-max is too small, nodes stay idle. Two instances on one node compete for the same port.", kApply,
+       "If clone-max is too small, nodes stay idle. A systemd unit can run only once on each node.", kApply,
        nullptr, OfPrimitive<CloneSettings>},
       {"resource.clone-settings-on-clone", v1::SEVERITY_WARNING,
        "Clone settings are set on the clone, not on the primitive", "the primitive's meta attributes",

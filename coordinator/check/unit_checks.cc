@@ -194,7 +194,7 @@ std::vector<Check> UnitChecks() {
       {"unit.enabled-at-boot", v1::SEVERITY_WARNING, "The unit is not started at boot",
        "the unit's UnitFileState property",
        "At boot, systemd would start the unit before the cluster has decided where it may run.",
-       "run 'systemctl disable UNIT', or 'jettyfleet apply', which does the same", nullptr, NotAtBoot},
+       "run 'systemctl disable UNIT', or 'jettyfleet apply -f cluster.yaml', which does the same", nullptr, NotAtBoot},
       {"unit.started-by", v1::SEVERITY_WARNING, "No timer or other unit starts the unit",
        "the unit's TriggeredBy, WantedBy, RequiredBy, UpheldBy and BoundBy properties, except targets",
        "A timer that starts the unit interferes with the cluster.",

@@ -300,8 +300,8 @@ PageView SchedulesPage(const v1::ListSchedulesResponse& schedules) {
                        {next.local()},
                        name,
                        {scenarios},
-                       next.missed().empty() ? Cell{"will drill"}
-                                             : Cell{absl::StrCat("no drill: ", next.missed()), Tone::kUnknown}}});
+                       next.missed().empty() ? Cell{"will start"}
+                                             : Cell{absl::StrCat("will not start: ", next.missed()), Tone::kUnknown}}});
     }
   }
   std::stable_sort(rows.begin(), rows.end(), [](const auto& a, const auto& b) { return a.first < b.first; });

@@ -13,8 +13,8 @@ command. [Permissions](access.md#permissions) says who may use which, and [Scrip
 
 A `DURATION`, such as `90` (seconds), `500ms`, `2min`, `1m30s` or `1d`, is at most 24 hours, except in `node out --for`.
 `--since`, `--until`, `--for`, `--task-limit`, `--budget-gap` and `--budget-p99` require a unit. For `--days` and
-`--within`, a plain number means days. A description's `deploy` block changes the defaults of deployments.
-`jettyfleet-agent` has [commands of its own](install.md#the-agents-commands).
+`--within`, a plain number means days. A description's `deploy` block changes the defaults of deployments, except
+in waves. `jettyfleet-agent` has [commands of its own](install.md#the-agents-commands).
 """
 # The help indents a name by two columns, and its explanation by thirty. A longer name has its explanation below it, and
 # may itself have a blank just before that column: in a range or a list of choices, or before a range or REQUIRED.

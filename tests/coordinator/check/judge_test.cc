@@ -117,7 +117,7 @@ TEST(Judge, OverridesHoldUntilTheirLastDay) {
 TEST(Judge, RemediesNameWhatIsMeant) {
   HealthyCluster cluster;
   cluster.Setting("node-02", "UnitFileState", "enabled");
-  EXPECT_EQ(FindingOf(cluster, "unit.enabled-at-boot").remedy(), "run 'systemctl disable jetty9', or 'jettyfleet apply', which does the same");
+  EXPECT_EQ(FindingOf(cluster, "unit.enabled-at-boot").remedy(), "run 'systemctl disable jetty9', or 'jettyfleet apply -f cluster.yaml', which does the same");
   cluster.server(1).set_admin_state(v1::LbServerFact::ADMIN_STATE_DRAIN);
   EXPECT_THAT(FindingOf(cluster, "routing.left-out").remedy(), HasSubstr("jettyfleet route apply blue"));
   EXPECT_EQ(FindingOf(HealthyCluster(), "unit.enabled-at-boot").remedy(), "");
