@@ -142,7 +142,8 @@ TEST_F(PortObserverTest, ConnectionsAreNoEvents) {
 }
 
 TEST_F(PortObserverTest, ANewBindOfAnActiveUnitIsFoundSoon) {
-  LoopbackListener reserved;
+  // The observer sees the listeners of other tests too, so the port has to be free on every address.
+  LoopbackListener reserved(AF_INET6);
   const uint16_t port = reserved.port();
   reserved.Close();
   Watch(port);
