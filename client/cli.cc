@@ -406,7 +406,7 @@ class CommandLine {
     AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList, kOnlyCluster);
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
-    shown->add_option("--cluster", given_.cluster, "Ignored");
+    shown->add_option("--cluster", given_.cluster, "The cluster, unless you administer all");
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
     CLI::App* const test = Add(access, "test", "Show what a user may do on each cluster", RunAccessTest);
     test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");

@@ -682,7 +682,8 @@ class Parts final : public Coordinator {
       journal_,
       notes_,
       clock_,
-      {.status = std::bind_front(&FleetDesk::GetStatus, &fleet_),
+      // The pages of all users share one status, from which `strip` removes what each may not see.
+      {.status = std::bind_front(&FleetDesk::GetStatus, &fleet_, [](const std::string& /*cluster*/) { return true; }),
        .operations = std::bind_front(&OperationDesk::List, &operations_),
        .operation = std::bind_front(&OperationDesk::GetWithSeconds, &operations_, ""),
        .schedules = std::bind_front(&ScheduleDesk::List, &schedules_),

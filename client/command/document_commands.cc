@@ -112,7 +112,7 @@ ExitCode RunEvidenceList(Session& session, const Arguments& arguments) {
 }
 
 ExitCode RunEvidenceShow(Session& session, const Arguments& arguments) {
-  v1::ReadEvidenceRequest request;
+  auto request = RequestOf<v1::ReadEvidenceRequest>(arguments);
   request.set_id(arguments.id);
   std::string text;
   const grpc::Status status =

@@ -21,7 +21,8 @@ class FleetService final : public DeskService<v1::FleetService> {
   Reactor* GetStatus(Context* context, const v1::GetStatusRequest* request, v1::GetStatusResponse* response) override {
     return UnaryNow(context, "GetStatus", request, response, [=, this](const std::string& who) {
       desks_.judge.AddOperatorsWithoutRule(who, response);
-      return desks_.fleet.GetStatus(*request, response);
+      const auto may_look_at = [&](const std::string& cluster) { return desks_.judge.MayLookAt(who, cluster); };
+      return desks_.fleet.GetStatus(may_look_at, *request, response);
     });
   }
 

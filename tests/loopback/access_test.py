@@ -122,5 +122,36 @@ class AccessTest(FleetTest):
         return [address for address in ADDRESSES if shows_the_cluster(address.format(cluster=CLUSTER, drill=DRILL))]
 
 
+class HiddenClustersTest(FleetTest):
+    """Twelve clusters that the users may not see are ranked before their own."""
+
+    def setUp(self):
+        super().setUp()
+        (self.folder / "access.yaml").write_text(f"""rules:
+  - {{who: [one], may: [administer], clusters: [{CLUSTER}]}}
+  - {{who: [two], may: [deploy], clusters: [a-00, {CLUSTER}]}}
+  - {{who: [admin], may: [administer]}}
+""")
+        for who in ("one", "two"):
+            self.issue(who, "--role", "operator", "--name", who)
+        self.start_coordinator(f"--access={self.folder}/access.yaml",
+                               other_clusters=[f"a-{number:02}" for number in range(12)])
+
+    def test_status_shows_and_counts_only_the_users_clusters(self):
+        self.assertIn("Total 13", self.client("status", who="admin").stdout)
+        shown = self.client("status", who="one").stdout
+        self.assertIn(f"cluster {CLUSTER}: health unknown", shown)
+        self.assertNotIn("Total", shown)
+
+    def test_a_command_without_a_cluster_means_the_users_only_one(self):
+        self.assertIn("has not deployed", self.client("rollback", who="one").stderr)
+        self.assertIn("more than one cluster", self.client("rollback", who="two").stderr)
+
+    def test_the_administrator_of_one_cluster_may_read_its_evidence(self):
+        self.assertIn("there is no evidence",
+                      self.client("evidence", "show", "none", "--cluster", CLUSTER, who="one").stderr)
+        self.assertIn(" may not ", self.client("evidence", "show", "none", "--cluster", "a-00", who="one").stderr)
+
+
 if __name__ == "__main__":
     unittest.main()

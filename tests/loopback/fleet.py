@@ -1,8 +1,10 @@
 """Runs the real coordinator and client on loopback, with mutual TLS and without agents. The journal was recorded on a
 lab: it has one described cluster and one drill that passed."""
+import contextlib
 import pathlib
 import shutil
 import socket
+import sqlite3
 import subprocess
 import tempfile
 import time
@@ -23,6 +25,12 @@ def free_port():
         return unused.getsockname()[1]
 
 
+def add_cluster(journal, name):
+    """Stores a description that has only the cluster's name, which is field 1 of the message."""
+    with contextlib.closing(sqlite3.connect(journal)) as database, database:
+        database.execute("INSERT INTO descriptions VALUES (?, ?)", (name, bytes([0x0A, len(name)]) + name.encode()))
+
+
 class FleetTest(unittest.TestCase):
     """The certificate "admin" is an operator's."""
 
@@ -36,10 +44,12 @@ class FleetTest(unittest.TestCase):
     def issue(self, folder, *identity):
         self.succeeds("pki", "issue", "--dir", "authority", "--out", folder, *identity)
 
-    def start_coordinator(self, *options):
+    def start_coordinator(self, *options, other_clusters=()):
         state = self.folder / "state"
         state.mkdir(mode=0o700)
         pathlib.Path(shutil.copy(JOURNAL, state)).chmod(0o600)
+        for name in other_clusters:
+            add_cluster(state / JOURNAL.name, name)
         # The recorded drill must not expire.
         process = subprocess.Popen([COORDINATOR, "--config=/dev/null", f"--listen={self.address}", f"--state={state}",
                                     f"--pki={self.folder}/coordinator", f"--notify={self.folder}/no-socket",

@@ -55,6 +55,9 @@ class AccessJudge final : public RequestJudge {
   // `who` as DescribeIdentity has it, which is what journals and sessions keep.
   bool Strip(const std::string& who, google::protobuf::Message* answer) { return Strip(IdentityOf(who), answer); }
   bool Narrows(const std::string& who) { return file_.Narrows(IdentityOf(who)); }
+  bool MayLookAt(const std::string& who, const std::string& cluster) {
+    return !Narrows(who) || MayLookAt(IdentityOf(who), cluster);
+  }
   // These two take a rollout whose targets are filled in, and judge the person in its `who`.
   bool MayStart(const v1::DrillSpec& spec);
   absl::Status JudgeTargets(const v1::DrillSpec& spec);

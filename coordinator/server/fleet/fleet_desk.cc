@@ -111,11 +111,13 @@ v1::ClusterStatus StatusOf(const ClusterView& view, bool summary, absl::Time now
 }
 
 // The names of the `most` that are worst off, in that order, and how the others are.
-std::vector<std::string> WorstOf(const std::map<std::string, ClusterView>& clusters, std::size_t most, absl::Time now,
+std::vector<std::string> WorstOf(const std::map<std::string, ClusterView>& clusters,
+                                 const FleetDesk::ClusterFilter& may_look_at, std::size_t most, absl::Time now,
                                  v1::FleetCount* count) {
   enum class Urgency { kUnhealthy, kUnknown, kUnfinished, kPlanned, kHealthy };
   std::vector<std::pair<Urgency, std::string>> ranked;
   for (const auto& [name, view] : clusters) {
+    if (!may_look_at(name)) continue;
     const v1::Answer healthy = Overall(JudgeCluster(view, absl::InfinitePast()));
     const bool is_planned = healthy != v1::ANSWER_YES && UnplannedTroubleOf(view, now).empty();
     if (healthy == v1::ANSWER_YES) {
@@ -167,7 +169,8 @@ absl::Status FleetDesk::Outrank(const std::string& cluster) {
   return absl::OkStatus();
 }
 
-absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response) {
+absl::Status FleetDesk::GetStatus(const ClusterFilter& may_look_at, const v1::GetStatusRequest& request,
+                                  v1::GetStatusResponse* response) {
   std::string only;
   if (!request.cluster().empty()) {
     if (const absl::Status found = registry_.Resolve(request.cluster(), &only); !found.ok()) return found;
@@ -182,7 +185,7 @@ absl::Status FleetDesk::GetStatus(const v1::GetStatusRequest& request, v1::GetSt
   for (const std::string& warning : registry_.coordinator_warnings()) response->add_warnings(warning);
   for (const Safeguard& safeguard : Safeguards()) response->add_safeguards(safeguard.field);
   *response->mutable_coordinator_hosts() = hosts_();
-  const absl::Status added = AddClusters(request, only, response);
+  const absl::Status added = AddClusters(may_look_at, request, only, response);
   if (added.ok() && request.with_clients()) RequestClientCounts(response);
   return added;
 }
@@ -199,8 +202,8 @@ void FleetDesk::RequestClientCounts(v1::GetStatusResponse* response) {
   }
 }
 
-absl::Status FleetDesk::AddClusters(const v1::GetStatusRequest& request, const std::string& only,
-                                    v1::GetStatusResponse* response) {
+absl::Status FleetDesk::AddClusters(const ClusterFilter& may_look_at, const v1::GetStatusRequest& request,
+                                    const std::string& only, v1::GetStatusResponse* response) {
   const auto& clusters = registry_.clusters();
   std::size_t bytes = 0;
   const auto add = [&](const std::string& name, const ClusterView& view) {
@@ -215,7 +218,8 @@ absl::Status FleetDesk::AddClusters(const v1::GetStatusRequest& request, const s
     return absl::OkStatus();
   }
   if (request.worst() > 0) {
-    for (const std::string& name : WorstOf(clusters, request.worst(), clock_.WallNow(), response->mutable_count())) {
+    for (const std::string& name :
+         WorstOf(clusters, may_look_at, request.worst(), clock_.WallNow(), response->mutable_count())) {
       if (bytes < kPageBytes) add(name, clusters.at(name));
     }
     return absl::OkStatus();

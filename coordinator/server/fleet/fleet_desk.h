@@ -37,7 +37,11 @@ class FleetDesk : public Desk {
   // Reads the stored descriptions; before any agent connects.
   absl::Status Open();
 
-  absl::Status GetStatus(const v1::GetStatusRequest& request, v1::GetStatusResponse* response);
+  // The worst clusters are chosen and counted among those for which `may_look_at` is true. The caller still has to
+  // remove the other clusters from any other answer.
+  using ClusterFilter = std::function<bool(const std::string& cluster)>;
+  absl::Status GetStatus(const ClusterFilter& may_look_at, const v1::GetStatusRequest& request,
+                         v1::GetStatusResponse* response);
   // Has the hosts look again first; what could not be read again is shown with its age.
   void Discover(const v1::DiscoverRequest& request, v1::DiscoverResponse* response, Done done);
   // Has every host look again first.
@@ -50,8 +54,8 @@ class FleetDesk : public Desk {
  private:
   // Has the load balancers read their counts, which a later request for the status then finds in the view.
   void RequestClientCounts(v1::GetStatusResponse* response);
-  absl::Status AddClusters(const v1::GetStatusRequest& request, const std::string& only,
-                           v1::GetStatusResponse* response);
+  absl::Status AddClusters(const ClusterFilter& may_look_at, const v1::GetStatusRequest& request,
+                           const std::string& only, v1::GetStatusResponse* response);
   void FinishDiscover(const std::string& cluster, absl::Time since, const JavaUnits& java,
                       v1::DiscoverResponse* response) const;
   // Calls `done` when the hosts that count requests have been read since then, or have not answered in time.
