@@ -1,5 +1,6 @@
 #include "client/deploy/deployment_run.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -142,10 +143,16 @@ ExitCode DeploymentRun::FindOpenRollout(std::optional<v1::OperationReport>* repo
   v1::ListOperationsResponse all;
   if (const ExitCode read = ReadOperations(session_, cluster_.cluster(), "rollout", &all); read != kExitYes)
     return read;
+  // Other work may have been needed to repair what has paused this one.
+  const auto is_other_work = [this](const v1::OperationReport& rollout) {
+    return WorkOf(rollout.spec()) != work_ || rollout.spec().rollout().task().has_by_hand();
+  };
+  auto& rollouts = *all.mutable_operations();
+  rollouts.erase(std::remove_if(rollouts.begin(), rollouts.end(), is_other_work), rollouts.end());
   const v1::OperationReport* const newest = NewestRollout(all, /*with_catch_ups=*/false);
-  if (newest == nullptr || WorkOf(newest->spec()) != work_) return kExitYes;
+  if (newest == nullptr) return kExitYes;
   const v1::RolloutSpec& rollout = newest->spec().rollout();
-  if (!rollout.rolls_back().empty() || rollout.catches_up() || rollout.task().has_by_hand()) return kExitYes;
+  if (!rollout.rolls_back().empty() || rollout.catches_up()) return kExitYes;
   if (!HasEnded(newest->state()) || HasPausedAfterFailure(*newest)) *report = *newest;
   return kExitYes;
 }

@@ -36,7 +36,7 @@ class DeploymentRun {
   // Resumes the rollout if `is_paused`, and then follows it as Follow does. A given `version` has to be its own.
   ExitCode Continue(const std::string& id, bool is_paused, const std::string& why, const std::string& version = "");
 
-  // Leaves the cluster's newest rollout in `report` if it does this kind of work, and is running or paused.
+  // Leaves the cluster's newest rollout with this kind of work in `report`, if it is running or paused.
   ExitCode FindOpenRollout(std::optional<v1::OperationReport>* report);
 
   // Starts the rollout in its turn, and follows it as Follow does.

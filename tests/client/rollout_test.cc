@@ -104,6 +104,39 @@ TEST_F(RolloutTest, PatchAndRestartStartTheirKindOfRollout) {
   EXPECT_FALSE(restart.respects_blackout());
 }
 
+TEST_F(RolloutTest, ContinueFindsWhatWasPausedBeforeOtherWorkRepairedTheCause) {
+  service().cluster_status.add_clusters()->set_cluster("blue");
+  service().cluster_status.mutable_clusters(0)->mutable_description()->add_resources()->set_name("jetty");
+  const auto add = [this](const std::string& id, v1::OperationState state) {
+    v1::OperationReport* const rollout = AddRollout(id, "1", 1795435200 + service().operations.operations_size());
+    rollout->set_state(state);
+    if (state == v1::OPERATION_STATE_FAILED)
+      rollout->add_coded_remarks()->set_code(v1::REMARK_CODE_PAUSED_AFTER_FAILURE);
+    return rollout->mutable_spec()->mutable_rollout();
+  };
+  const auto resumed_by = [this](const std::string& command) {
+    v1::OperationReport passed;
+    passed.set_state(v1::OPERATION_STATE_PASSED);
+    service().watched.clear();
+    service().watches = {{passed}};
+    service().resumed.Clear();
+    Type({command, "--continue", "blue"});
+    return service().resumed.operation_id();
+  };
+  add("ro-night", v1::OPERATION_STATE_FAILED)->mutable_task()->set_name("os-update");
+  add("ro-release", v1::OPERATION_STATE_FAILED);
+  add("ro-restart", v1::OPERATION_STATE_PASSED)->set_restart_only(true);
+  add("ro-node-out", v1::OPERATION_STATE_PASSED)->mutable_task()->mutable_by_hand();
+  EXPECT_EQ(resumed_by("patch"), "ro-night");
+  EXPECT_EQ(resumed_by("deploy"), "ro-release");
+  EXPECT_EQ(resumed_by("restart"), "");
+
+  add("ro-next-night", v1::OPERATION_STATE_PASSED)->mutable_task()->set_name("os-update");
+  add("ro-next-release", v1::OPERATION_STATE_PASSED);
+  EXPECT_EQ(resumed_by("patch"), "");
+  EXPECT_EQ(resumed_by("deploy"), "");
+}
+
 TEST_F(RolloutTest, ADryRunOfAPatchNightStartsNothing) {
   service().cluster_status.add_clusters()->set_cluster("blue");
   service().cluster_status.mutable_clusters(0)->mutable_description()->add_resources()->set_name("jetty");
