@@ -114,8 +114,21 @@ class RunTestsTest(Checkout):
 
 
 class CountUnitTestsTest(Checkout):
+    def bazel_knows(self, rules):
+        self.write("query.xml", f'<?xml version="1.1" encoding="UTF-8" standalone="no"?>\n<query>{rules}</query>')
+        self.write("bin/bazel", "#!/bin/sh\ncat query.xml\n")
+
+    def test_every_shard_counts_and_a_report_from_before_the_sharding_does_not(self):
+        self.bazel_knows('<rule name="//a:cc"><int name="shard_count" value="3"/></rule>')
+        for folder in ("cc", "cc/shard_1_of_3", "cc/shard_3_of_3", "cc/shard_2_of_2"):
+            self.write(f"bazel-testlogs/a/{folder}/test.xml", '<testsuites><testcase name="One"/></testsuites>')
+            self.write(f"bazel-testlogs/a/{folder}/test.log", "")
+        done = self.start("scripts/count-unit-tests")
+        self.assertEqual((done.returncode, done.stdout.splitlines()[-1]), (1, "unit: 2 passed, 1 failed, 0 skipped"))
+        self.assertIn("shard_2_of_3", done.stdout)
+
     def test_skipped_tests_do_not_count_as_passed(self):
-        self.write("bin/bazel", "#!/bin/sh\necho //a:cc //a:python //a:crashed\n")
+        self.bazel_knows('<rule name="//a:cc"/><rule name="//a:python"/><rule name="//a:crashed"/>')
         self.write("bazel-testlogs/a/cc/test.xml",
                    '<testsuites><testcase name="One"/><testcase name="Two"><skipped/></testcase>'
                    '<testcase name="DISABLED_Three" status="notrun"/></testsuites>')

@@ -36,6 +36,7 @@ void ErrorSeries::AddCounts(int64_t second, const std::string& node, const Count
 
 std::vector<v1::NodeErrors> ErrorSeries::Entries() const {
   std::vector<v1::NodeErrors> entries;
+  entries.reserve(counts_.size());
   for (const auto& [key, counts] : counts_) {
     if (RoundedCount(counts.status_5xx) == 0 && RoundedCount(counts.status_4xx) == 0) continue;
     v1::NodeErrors& entry = entries.emplace_back();
