@@ -37,6 +37,7 @@ bool RunsOtherServer(const CheckInput& input, const v1::ResourceDescription& res
 Verdict Failed(Verdict verdict, std::string summary, const std::set<std::string>& hosts) {
   Verdict failed{v1::ANSWER_NO, std::move(summary), {hosts.begin(), hosts.end()}, std::move(verdict.evidence)};
   failed.candidates = std::move(verdict.candidates);
+  failed.remedy = std::move(verdict.remedy);
   return failed;
 }
 

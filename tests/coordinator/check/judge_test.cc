@@ -123,5 +123,11 @@ TEST(Judge, RemediesNameWhatIsMeant) {
   EXPECT_EQ(FindingOf(HealthyCluster(), "unit.enabled-at-boot").remedy(), "");
 }
 
+TEST(Judge, AProblemOfTheCoordinatorIsNotAnsweredWithNewCertificates) {
+  HealthyCluster cluster;
+  cluster.view.coordinator_troubles = {"deny list /x: Permission denied"};
+  EXPECT_THAT(FindingOf(cluster, "cluster.certificates").remedy(), HasSubstr("correct what the coordinator reports"));
+}
+
 }  // namespace
 }  // namespace jettyfleet
