@@ -367,8 +367,9 @@ v1::ActionResult InspectHost(const MarkerOptions& options, const v1::Inspect& as
   TreeLimits limits;
   limits.until = until;
   for (Resource& resource : resources) Digest(options, asked, limits, &cache, &resource);
-  // It costs the next inspection time, nothing else.
-  const absl::Status kept = cache.Save();
+  // A failure costs the next inspection time, nothing else. Saving drops the entries that were not used, so the
+  // inspection of a load balancer, which reads no file of a resource, must not save.
+  const absl::Status kept = resources.empty() ? absl::OkStatus() : cache.Save();
   if (!kept.ok()) problems.push_back(std::string(kept.message()));
   for (std::size_t i = 0; i < resources.size(); ++i) {
     for (v1::StoreFact& store : stores[i].get()) *resources[i].inspection.add_stores() = std::move(store);

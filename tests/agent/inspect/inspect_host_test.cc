@@ -11,6 +11,7 @@
 #include <string>
 
 #include "absl/time/clock.h"
+#include "agent/inspect/digest/digest_cache.h"
 #include "common/proto_time.h"
 #include "tests/agent/inspect/testing/threaded_systemd.h"
 #include "tests/agent/inspect/testing/unit_answer.h"
@@ -84,6 +85,19 @@ TEST_F(InspectHostTest, ReportsTheMountsOfStaticDirectoriesThatNoMarkerCovers) {
   EXPECT_THAT(Inspect(), testing::AllOf(Contains(Pair("webapps", "marked")), Contains(Pair("pictures", "exempt")),
                                         Not(Contains(Key("plain"))), Not(Contains(Key("described")))));
   EXPECT_TRUE(fs::is_empty(directory_ / "share/pictures"));
+}
+
+TEST_F(InspectHostTest, AnInspectionWithoutResourcesKeepsTheChecksumsOfOthers) {
+  fs::create_directories(directory_ / "state");
+  const std::string path = directory_ / "state/digests";
+  const DigestCache::Key file{.device = 1, .inode = 2, .size = 3};
+  DigestCache earlier(path, /*rehash=*/false, absl::Now());
+  earlier.Keep(file, std::string(32, 'x'), absl::Now());
+  ASSERT_TRUE(earlier.Save().ok());
+
+  const MarkerOptions options{directory_ / "state", "node1", {"/usr/bin/true"}, systemd_.Opener()};
+  InspectHost(options, v1::Inspect(), absl::Now() + absl::Seconds(10));
+  EXPECT_EQ(DigestCache(path, /*rehash=*/false, absl::Now()).Find(file), std::string(32, 'x'));
 }
 
 TEST_F(InspectHostTest, ReportsAStaticDirectoryThatIsAMountPoint) {
