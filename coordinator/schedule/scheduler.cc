@@ -36,8 +36,11 @@ bool IsOf(const v1::DrillPass& pass, const v1::DrillSpec& spec) {
   return pass.scenario() == spec.scenario() && (pass.resource().empty() || pass.resource() == spec.resource());
 }
 
-// What drills of this resource have last been on a node is kept under.
-std::string NodeKey(const std::string& resource, const std::string& node) { return absl::StrCat(resource, "/", node); }
+// Returns the key for the time at which the node last had this task, or a drill of this resource.
+std::string NodeKey(const v1::DrillSpec& spec, const std::string& node) {
+  if (spec.rollout().has_task()) return absl::StrCat("task ", spec.rollout().task().name(), "/", node);
+  return absl::StrCat(spec.resource(), "/", node);
+}
 
 // The same for the same text, in every version and on every machine (FNV-1a).
 uint64_t Spread(const std::string& text) {
@@ -296,7 +299,7 @@ v1::DrillSpec Scheduler::SpecOf(const v1::ScheduleDescription& schedule, const v
   }
   spec.add_nodes(*std::min_element(nodes->second.begin(), nodes->second.end(), [&](const auto& a, const auto& b) {
     const auto drilled = [&](const std::string& node) {
-      auto found = memory_.drilled_nodes().find(NodeKey(spec.resource(), node));
+      auto found = memory_.drilled_nodes().find(NodeKey(spec, node));
       if (found == memory_.drilled_nodes().end()) found = memory_.drilled_nodes().find(node);
       return found == memory_.drilled_nodes().end() ? absl::InfinitePast() : FromProto(found->second);
     };
@@ -354,7 +357,13 @@ void Scheduler::OnOperation(const OperationNews& news) {
   if (news.ended && !is_rollout) {
     for (const std::string& node : news.nodes) {
       memory_.mutable_drilled_nodes()->erase(node);  // as it was kept before there was one for each application
-      (*memory_.mutable_drilled_nodes())[NodeKey(news.spec.resource(), node)] = ToProto(news.at);
+      (*memory_.mutable_drilled_nodes())[NodeKey(news.spec, node)] = ToProto(news.at);
+    }
+    changed_ = true;
+  }
+  if (passed && is_rollout) {
+    for (const std::string& node : news.spec.nodes()) {
+      (*memory_.mutable_drilled_nodes())[NodeKey(news.spec, node)] = ToProto(news.at);
     }
     changed_ = true;
   }

@@ -249,6 +249,27 @@ TEST_F(SchedulerTest, OneNodeAtRandomOrTheOneOfLongestAgo) {
   EXPECT_EQ(StepAt(opening_ + absl::Minutes(6))->nodes_size(), 1);
 }
 
+TEST_F(SchedulerTest, PatchNightsOfOneNodeReachEveryNodeInTurn) {
+  around_.nodes["jetty"] = {"node-01", "node-02", "node-03"};
+  v1::ScheduleDescription& schedule = *description_.mutable_schedules(0);
+  schedule.clear_scenarios();
+  schedule.mutable_task()->set_name("os-update");
+  schedule.set_nodes(v1::ScheduleDescription::NODES_LONGEST_AGO);
+  scheduler_->Describe(description_, now_);
+  std::vector<std::string> patched;
+  for (const v1::OperationState end : {v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_ABORTED,
+                                       v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_PASSED,
+                                       v1::OPERATION_STATE_PASSED}) {
+    now_ += absl::Hours(24);
+    const absl::StatusOr<v1::DrillSpec> night = scheduler_->RunNow("", "operator ada: now", around_, now_);
+    ASSERT_TRUE(night.ok()) << night.status();
+    patched.insert(patched.end(), night->nodes().begin(), night->nodes().end());
+    Tell(*night, false);
+    Tell(*night, true, end);
+  }
+  EXPECT_THAT(patched, testing::ElementsAre("node-01", "node-02", "node-02", "node-03", "node-01"));
+}
+
 TEST_F(SchedulerTest, ByHandAtAnyTimeAndInPlaceOfAWindow) {
   v1::SchedulePause pause;
   ASSERT_TRUE(scheduler_->Pause("", pause).ok());
