@@ -121,6 +121,12 @@ absl::Status ChooseUnits(const ClusterView& view, v1::ClusterDescription* descri
           everywhere.empty() ? "is none: " : "is more than one: ", WhatNodesHave(units),
           "; set 'unit' to the name of the application's unit"));
     }
+    for (const v1::ResourceDescription& other : description->resources()) {
+      if (other.unit() != *everywhere.begin()) continue;
+      return absl::FailedPreconditionError(absl::StrCat(
+          "resource ", resource.name(), ": 'unit: auto' would choose ", other.unit(), ", which is the unit of resource ",
+          other.name(), "; set 'unit' to the name of the application's unit"));
+    }
     resource.set_unit(*everywhere.begin());
   }
   return absl::OkStatus();

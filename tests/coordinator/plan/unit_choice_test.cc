@@ -97,6 +97,15 @@ TEST(UnitChoice, OfSeveralTheOneThatTheClusterRuns) {
   EXPECT_EQ(description.resources(0).unit(), "jetty@blue");
 }
 
+TEST(UnitChoice, AutoNeverTakesTheUnitOfAnotherResource) {
+  const ClusterView view = ViewWithUnits();
+  v1::ClusterDescription description = Auto(view);
+  v1::ResourceDescription* const other = description.add_resources();
+  other->set_name("shop");
+  other->set_unit("jetty9");
+  EXPECT_THAT(Why(view, description), HasSubstr("would choose jetty9, which is the unit of resource shop"));
+}
+
 TEST(UnitChoice, OneUnitUnderTwoNamesIsOne) {
   ClusterView view = ViewWithUnits();
   for (auto& [node, host] : view.nodes) {
