@@ -24,11 +24,15 @@ bool IsStartedBy(const v1::Prediction& prediction, const std::string& resource) 
   });
 }
 
-// A plan cleans up the failures of described resources. Those of other resources may be old, and long recovered from.
+// A recorded failure may be old, and long recovered from. It counts only for a described resource, whose failures a
+// plan cleans up, and only while the instance does not pass its health check.
 bool HasFailed(const ClusterView& view, const std::string& resource, const std::string& node) {
   const v1::ClusterFact& cluster = view.nodes.at(QuorateDc(view)).report.cluster();
   for (const v1::ResourceDescription& described : view.description.resources()) {
-    if (PrimitivesOf(cluster, described).contains(resource)) return !FailureOn(view, resource, node).empty();
+    if (!PrimitivesOf(cluster, described).contains(resource)) continue;
+    const HostView* const host = ConnectedNode(view, node);
+    const bool is_healthy = host != nullptr && HttpHealthy(*host, described) == v1::ANSWER_YES;
+    return !is_healthy && !FailureOn(view, resource, node).empty();
   }
   return std::any_of(cluster.instances().begin(), cluster.instances().end(), [&](const v1::InstanceFact& instance) {
     return instance.failed() && PrimitiveOf(instance.resource()) == resource &&

@@ -62,6 +62,9 @@ TEST(DisruptionTest, StoppingWhatHasFailedOrDoesNotRunIsNone) {
   Expect(&prediction, "stop", "web", "node-03");
   Expect(&prediction, "stop", "web", "node-09");
   Expect(&prediction, "stop", "other", "node-01");
+  // An instance that has recovered has clients, although Pacemaker still records its failure.
+  EXPECT_THAT(DisruptionOf(SetCloneMax(), prediction, view).instances, ElementsAre("web on node-03"));
+  view.nodes.at("node-03").report.mutable_http(0)->set_healthy(v1::ANSWER_NO);
   EXPECT_THAT(DisruptionOf(SetCloneMax(), prediction, view).instances, IsEmpty());
 }
 
