@@ -96,7 +96,8 @@ void LookAtCertificate(const std::string& cluster, const std::string& whose, abs
                        std::map<std::string, v1::Notice>* found) {
   if (ends_at >= now + kCertificateNotice) return;
   const std::string day = absl::FormatTime("%Y-%m-%d", ends_at, absl::UTCTimeZone());
-  found->emplace(absl::StrCat("certificate/", cluster, "/", whose, "/", day),
+  // The expiry has a key of its own, so that it is reported although the warning was.
+  found->emplace(absl::StrCat("certificate/", cluster, "/", whose, "/", day, ends_at < now ? "/expired" : ""),
                  Make("certificate-ends", ends_at < now ? kCritical : kWarning, cluster,
                       absl::StrCat("the certificate of ", whose, ends_at < now ? " expired on " : " expires on ", day,
                                    "; renew it with "

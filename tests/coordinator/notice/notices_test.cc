@@ -132,6 +132,19 @@ TEST(Notices, AnEndedCertificateIsNotHiddenBehindThoseThatEndSoon) {
   EXPECT_THAT(severities, ElementsAre(testing::Pair("critical", 1), testing::Pair("warning", 1)));
 }
 
+TEST(Notices, ACertificateIsReportedOnceBeforeItExpiresAndOnceAfterwards) {
+  std::map<std::string, ClusterView> clusters{{"blue", DescribedCluster()}};
+  clusters["blue"].nodes.begin()->second.certificate_ends_at = kAsked + absl::Hours(30);
+  Conditions conditions({});
+  std::vector<std::string> severities;
+  for (int hour = 0; hour < 60; ++hour) {
+    for (const v1::Notice& notice : Look(conditions, clusters, {}, kAsked + absl::Hours(hour))) {
+      if (notice.kind() == "certificate-ends") severities.push_back(notice.severity());
+    }
+  }
+  EXPECT_THAT(severities, ElementsAre("warning", "critical"));
+}
+
 TEST(Notices, LeasesAndCertificates) {
   const absl::Time noon = kAsked;
   std::map<std::string, ClusterView> clusters{{"blue", DescribedCluster()}};
