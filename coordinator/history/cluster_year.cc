@@ -35,7 +35,7 @@ v1::ScenarioYear* Of(v1::Scenario scenario, v1::ClusterYear* year) {
 
 void AddDrill(const v1::OperationSummary& drill, v1::ScenarioYear* drills) {
   if (drill.state() != v1::OPERATION_STATE_PASSED) {
-    if (drill.state() != v1::OPERATION_STATE_REFUSED) drills->set_failed(drills->failed() + 1);
+    drills->set_failed(drills->failed() + 1);
     return;
   }
   drills->set_passed(drills->passed() + 1);
@@ -87,7 +87,9 @@ v1::OperationSummary SummaryOf(const v1::OperationReport& report, const v1::Clus
 }
 
 void AddToYear(const v1::OperationSummary& operation, v1::ClusterYear* year) {
-  if (operation.scenario() != v1::SCENARIO_ROLLOUT) AddDrill(operation, Of(operation.scenario(), year));
+  // A refused drill has tested nothing, so its cluster must not count as drilled.
+  if (operation.scenario() != v1::SCENARIO_ROLLOUT && operation.state() != v1::OPERATION_STATE_REFUSED)
+    AddDrill(operation, Of(operation.scenario(), year));
   if (operation.task()) *year->add_patch_nights() = operation;
   if (!operation.fencing_by().empty()) *year->add_with_fencing() = operation;
   const bool went_well =

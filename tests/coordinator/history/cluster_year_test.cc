@@ -59,6 +59,12 @@ TEST(ClusterYearTest, WhoHasConsentedToFencing) {
   EXPECT_EQ(SummaryOf(report, Described()).fencing_by(), "Bob: SBD is tested");
 }
 
+TEST(ClusterYearTest, AClusterWhoseDrillsWereAllRefusedWasNeverDrilled) {
+  v1::ClusterYear year;
+  AddToYear(SummaryOf(Drill("d-1", v1::OPERATION_STATE_REFUSED, absl::ZeroDuration()), Described()), &year);
+  EXPECT_EQ(year.drills_size(), 0);
+}
+
 TEST(ClusterYearTest, TheLastThatPassedAndTheSlowestOfAll) {
   v1::ClusterYear year;
   const std::pair<v1::OperationState, absl::Duration> drills[] = {
