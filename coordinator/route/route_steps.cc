@@ -14,6 +14,10 @@
 namespace jettyfleet {
 namespace {
 
+// A quarantine holds one application on a node, and leaves the node's other applications in service.
+using ResourceOnNode = std::pair<const v1::ResourceDescription*, std::string>;
+ResourceOnNode InstanceOf(const ServerRef& server) { return {server.resource, server.node}; }
+
 class Reconciler {
  public:
   Reconciler(const ClusterView& view, std::string change_id, bool take_over, absl::Time since, absl::Time now)
@@ -25,8 +29,8 @@ class Reconciler {
       if (!server.SeenSince(since_)) continue;
       const v1::LeaseFact* const lease = server.Lease(kServerLease);
       const bool out = server.fact->admin_state() != v1::LbServerFact::ADMIN_STATE_READY;
-      if (InForce(lease)) held_.emplace(server.node, &server);
-      if (out && InForce(lease)) held_[server.node] = &server;
+      if (InForce(lease)) held_.emplace(InstanceOf(server), &server);
+      if (out && InForce(lease)) held_[InstanceOf(server)] = &server;
     }
     for (const ServerRef& server : servers) {
       if (!server.SeenSince(since_)) {
@@ -129,7 +133,7 @@ class Reconciler {
   // Ready here: does a lease of ours hold the node out of service, here (the load balancer has lost its states) or
   // elsewhere?
   void Ready(const ServerRef& server) {
-    const auto held = held_.find(server.node);
+    const auto held = held_.find(InstanceOf(server));
     if (held == held_.end()) return;
     const ServerRef& other = *held->second;
     const bool elsewhere = other.fact->admin_state() != v1::LbServerFact::ADMIN_STATE_READY;
@@ -147,7 +151,8 @@ class Reconciler {
   const bool take_over_;
   const absl::Time since_;
   const absl::Time now_;
-  std::map<std::string, const ServerRef*> held_;  // by node: one that a lease in force is on, out of service if any is
+  // For each instance, a server with a lease in force. One that is out of service is preferred.
+  std::map<ResourceOnNode, const ServerRef*> held_;
   ReconcilePlan plan_;
 };
 

@@ -105,6 +105,18 @@ TEST(ReconcilePlanTest, WhatIsOutOnOneLoadBalancerByOurLeaseIsOutOnAll) {
   EXPECT_THAT(Remarks(PlanOf(view)), HasSubstr("min_serving"));
 }
 
+TEST(ReconcilePlanTest, TheLeaseOfOneApplicationLeavesTheNodesOtherApplicationsInService) {
+  ClusterView view = RoutedView();
+  TakeOut(&view, "lb-01", "node-02");
+  PutLease(&view, "lb-01", "node-02", "lb-server", Noon() + absl::Minutes(5));
+  *view.description.add_resources() = view.description.resources(0);
+  view.description.mutable_resources(1)->set_name("shop");
+  view.description.mutable_load_balancers(1)->set_resource("shop");
+  const ReconcilePlan plan = PlanOf(view);
+  EXPECT_THAT(plan.steps, IsEmpty());
+  EXPECT_THAT(Remarks(plan), testing::Not(HasSubstr("lb-02")));
+}
+
 TEST(ReconcilePlanTest, WhatHaproxyHasForgottenIsTakenOutAgain) {
   ClusterView view = RoutedView();
   PutLease(&view, "lb-01", "node-02", "lb-server", Noon() + absl::Minutes(5));
