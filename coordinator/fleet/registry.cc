@@ -23,6 +23,11 @@ constexpr absl::Duration kProbe = absl::Seconds(5);
 // The same where Pacemaker is to be told of it.
 constexpr absl::Duration kProbeForRecovery = absl::Seconds(3);
 
+// A cluster often knows a node by its short name although the host name includes the domain, or the other way round.
+bool IsSameHost(const std::string& a, const std::string& b) {
+  return a == b || a.starts_with(b + ".") || b.starts_with(a + ".");
+}
+
 // Replaces the fact with the same key, or adds it.
 template <typename Facts, typename SameKey>
 void Upsert(const Facts& changed, Facts* facts, SameKey same_key) {
@@ -257,7 +262,8 @@ void Registry::Connected(const HostKey& key, const v1::Hello& hello, absl::Time 
   host.report.Clear();
   host.has_lost_out_record = false;
   if (!key.is_load_balancer()) AddOutRecord(Cluster(key.cluster), &host);
-  if (!key.is_load_balancer() && key.host == coordinator_host_) Cluster(key.cluster).coordinator_node = key.host;
+  if (!key.is_load_balancer() && IsSameHost(key.host, coordinator_host_))
+    Cluster(key.cluster).coordinator_node = key.host;
   SpreadLoadBalancer(key);
 }
 

@@ -45,6 +45,20 @@ TEST(Registry, ANodeMakesItsClusterKnown) {
   EXPECT_EQ(view->coordinator_node, "node-01");
 }
 
+TEST(Registry, TheCoordinatorsNodeIsRecognisedWithOrWithoutItsDomain) {
+  const auto is_recognised = [](const std::string& host_name, const std::string& node) {
+    Registry registry("uuid", 7, host_name);
+    HostKey key = kNode;
+    key.host = node;
+    registry.Connected(key, v1::Hello(), kNow);
+    return registry.Find("blue")->coordinator_node == node;
+  };
+  EXPECT_TRUE(is_recognised("web-1.example.com", "web-1"));
+  EXPECT_TRUE(is_recognised("web-1", "web-1.example.com"));
+  EXPECT_FALSE(is_recognised("web-10.example.com", "web-1"));
+  EXPECT_FALSE(is_recognised("web-1.east.example.com", "web-1.west.example.com"));
+}
+
 TEST(Registry, ChangesReplaceTheFactWithTheSameKeyOnly) {
   Registry registry = MakeRegistry();
   registry.Connected(kNode, v1::Hello(), kNow);
