@@ -172,7 +172,7 @@ absl::Status CheckAllowed(const UnitState& unit, const std::string& target, cons
     return absl::OkStatus();
   }
   const std::string allow = absl::StrCat("; to allow this path, add 'configuration-below = \"", target,
-                                         "\"' to /etc/jettyfleet/agent.conf on this node");
+                                         "\"' to /etc/jettyfleet/agent.conf on this node and restart jettyfleet-agent");
   if (unit.user.empty() || unit.user == "root" || unit.user == "0") {
     return NotAllowed(
         absl::StrCat(unit.unit, " starts as root on this node, so root would execute the contents of ", target, allow));

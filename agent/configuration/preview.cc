@@ -27,6 +27,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "absl/strings/strip.h"
 #include "agent/guarded/credentials.h"
 #include "agent/inspect/jetty/jetty_facts.h"
 #include "common/file.h"
@@ -144,13 +145,19 @@ std::vector<std::string> JavaOptionsIn(const v1::ConfigurationSet& set) {
   for (const v1::ConfigurationFile& file : set.files()) {
     for (const absl::string_view raw : absl::StrSplit(file.content(), '\n')) {
       const absl::string_view line = absl::StripAsciiWhitespace(raw);
-      if (absl::StartsWith(line, "-X")) add(line);
+      // Jetty takes each line of an .ini file as one argument. Elsewhere, such a line may continue a variable's value.
+      const bool begins_with_option = absl::StartsWith(line, "-X");
+      if (begins_with_option && absl::EndsWith(file.path(), ".ini")) {
+        add(line);
+        continue;
+      }
       const bool names_options =
           !absl::StartsWith(line, "#") &&
           std::any_of(std::begin(kOptionVariables), std::end(kOptionVariables),
                       [line](absl::string_view name) { return absl::StrContains(line, absl::StrCat(name, "=")); });
-      if (!names_options) continue;
-      const std::string plain = absl::StrReplaceAll(line, {{"\"", " "}, {"'", " "}, {"=-X", "= -X"}});
+      if (!names_options && !begins_with_option) continue;
+      const std::string plain =
+          absl::StrReplaceAll(absl::StripSuffix(line, "\\"), {{"\"", " "}, {"'", " "}, {"=-X", "= -X"}});
       for (const absl::string_view word : absl::StrSplit(plain, ' ', absl::SkipWhitespace())) add(word);
     }
   }

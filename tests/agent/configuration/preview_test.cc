@@ -28,6 +28,11 @@ TEST(PreviewTest, JavasOptionsAreFoundInBothKindsOfFiles) {
               ElementsAre("-Xmx2g"));
 }
 
+TEST(PreviewTest, AVariableMayContinueOnFurtherLines) {
+  EXPECT_THAT(JavaOptionsIn(With("jetty9", "JAVA_OPTIONS=\"-Xss1m \\\n  -Xms1g -XX:+UseG1GC \\\n  -Xmx2g\"\n")),
+              ElementsAre("-Xss1m", "-Xms1g", "-XX:+UseG1GC", "-Xmx2g"));
+}
+
 TEST(PreviewTest, ATrialWritesNoFileThatAnOptionNames) {
   EXPECT_THAT(JavaOptionsIn(With("start.d/jvm.ini",
                                  "-XX:StartFlightRecording=filename=/x\n-XX:ArchiveClassesAtExit=/x\n-Xshare:dump\n"
