@@ -162,6 +162,8 @@ def test_a_patch_night_that_another_node_has_paused_is_continued(lab):
             set_other_server("ready")
         runs = _task_runs(lab)
         lab.wait_until("the drain's end to be noticed", lambda: lab.jettyfleet("route", "show").code == 0, 30)
+        # A restart is a usual repair, and must not hide the paused night.
+        _expect(lab.jettyfleet("restart", "--node", other, *NO_BAKE, timeout=400), 0, "restarted")
         continued = lab.jettyfleet("patch", "--continue")
         _expect(stopped, 1, "failed")
         check("patch --continue" in stopped.out and runs == {first: 1, second: 0, other: 0}, f"{runs}: {stopped}")
