@@ -237,12 +237,14 @@ class CommandLine {
   }
 
   void AddGlobalOptions() {
-    app_.set_version_flag("--version", absl::StrCat("jettyfleet ", kVersion));
+    app_.set_version_flag("--version", absl::StrCat("jettyfleet ", kVersion),
+                          "Print the version; deploy and archive push have their own --version");
     app_.add_option("--coordinator", settings_.coordinator,
                     "The coordinator's HOST:PORT; a comma-separated list is tried in order")
         ->capture_default_str();
     app_.add_option("--certs", settings_.certs,
-                    "Directory with ca.pem, cert.pem and key.pem; if given, it overrides JETTYFLEET_CREDENTIALS")
+                    "Directory with ca.pem, cert.pem and key.pem; if given, it overrides those in "
+                    "JETTYFLEET_CREDENTIALS")
         ->capture_default_str();
     app_.add_flag("--insecure", settings_.insecure, "Connect without TLS (loopback addresses only)");
     const Choices<Output> outputs = {{"text", Output::kTable},
@@ -254,7 +256,7 @@ class CommandLine {
                     "Output format: text (alias: table), json (not every command), junit (check, drill show and "
                     "rollout show only) or html (report only); no junit or html for waves",
                     outputs, [this](Output output) { settings_.output = output; });
-    AddDurationOption(app_, "--timeout", "Maximum time to wait for a response, such as 10s",
+    AddDurationOption(app_, "--timeout", "Maximum time for each request, including one that follows an operation",
                       [this](absl::Duration timeout) { settings_.timeout = timeout; });
   }
 
@@ -288,10 +290,12 @@ class CommandLine {
     });
     command->add_option("id", given_.id,
                         choice == DefaultRollout::kDeploymentInEffect
-                            ? "The rollout's id (default: the newest deployment that is still in effect)"
+                            ? "The rollout's id (default: the newest deployment in effect, unless the latest one "
+                              "failed and was rolled back)"
                         : choice == DefaultRollout::kNewestAnywhere
                             ? "The rollout's id, required for waves (default: the newest)"
-                            : "The rollout's id, required for waves (default: the running or paused one)");
+                            : "The rollout's id, required for waves (default: a cluster's newest, if running or "
+                              "paused)");
     AddClusterOption(command);
     return command;
   }
@@ -320,7 +324,7 @@ class CommandLine {
 
   // For `drill show` and `rollout show`.
   void AddShowOptions(CLI::App* show) {
-    show->add_flag("--seconds", given_.with_seconds, "Include per-second traffic figures");
+    show->add_flag("--seconds", given_.with_seconds, "Include per-second traffic figures (single cluster only)");
     junit_.push_back(show);
   }
 
@@ -343,14 +347,17 @@ class CommandLine {
         AddAboutCluster(app_, "releases", "Show what runs where, since when, and what came before", RunReleases,
                         kOnlyCluster);
     AddSelector(releases)->excludes("cluster");
-    releases->add_flag("--history", given_.with_history, "List the earlier releases and failed deployments too");
+    releases->add_flag("--history", given_.with_history,
+                       "Also list earlier releases, and recent failed deployments that changed a node");
     CLI::App* const status = AddAboutCluster(
         app_, "status",
         "Show the state of each node in a cluster; without CLUSTER, the ten least healthy clusters (JSON: all)",
         RunStatus);
-    status->add_flag("--plugin", given_.as_plugin, "Run as an Icinga or Nagios plugin: one line, exit status 0 to 3");
+    status->add_flag("--plugin", given_.as_plugin, "Run as an Icinga or Nagios plugin, with exit status 0 to 3");
     CLI::App* const watch =
-        Add(app_, "watch", "Follow a deployment, patch night, restart or drill until it ends or pauses", RunWatch);
+        Add(app_, "watch",
+            "Follow a deployment, patch night, restart or drill until it ends or, outside waves, pauses by itself",
+            RunWatch);
     watch->add_option("id", given_.id, "The operation's ID (default: the newest)");
     AddClusterOption(watch);
     AddReport();
@@ -365,7 +372,7 @@ class CommandLine {
       return given.since.empty() ? RunDrillReport(session, given) : RunYear(session, given);
     };
     CLI::App* const report =
-        Add(app_, "report", "Show the details of an operation, or with --since a report of a period for auditors", run);
+        Add(app_, "report", "Show an operation's details, or with --since a period's report for auditors", run);
     CLI::Option* const id = report->add_option("id", given_.id, "The operation's ID (default: the newest)");
     AddClusterOption(report);
     CLI::Option* const since =
@@ -387,7 +394,8 @@ class CommandLine {
     AddAboutCluster(app_, "verify", "Verify on every node that the cluster is serving and matches its description",
                     RunVerify);
     CLI::App* const events =
-        AddAboutCluster(app_, "events", "Print what happened in the fleet, and who did it", RunEvents, kOnlyCluster);
+        AddAboutCluster(app_, "events", "Print what happened in the fleet, and who did it", RunEvents,
+                        "Leave out other clusters' events");
     events->add_flag("--follow", given_.events.follow, "Keep printing new events");
     events->add_option_function<std::string>(
         "--since", [this](const std::string& text) { SetEventsSince(text); },
@@ -395,11 +403,11 @@ class CommandLine {
     events
         ->add_option("--last", given_.events.last,
                      "Show only this many of the newest events (default for text on a terminal, without --since or "
-                     "--after: 50)")
+                     "--after: 50); inexact with --follow")
         ->check(CLI::Range(1, 10'000));
     events->add_flag(
         "--details", given_.events.details,
-        "Include every action sent to an agent, and its result; always on if the output is not a terminal");
+        "Include the actions of operations, and their results; always on if the output is not a terminal");
     events->add_option("--after", given_.events.after, "Only events after this sequence number, as shown by --details");
     CLI::App& evidence =
         AddFamily(app_, "evidence", "Show thread dumps and other diagnostics of instances that stopped responding");
@@ -408,7 +416,7 @@ class CommandLine {
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
     shown->add_option("--cluster", given_.cluster, "The cluster, unless you administer all");
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
-    CLI::App* const test = Add(access, "test", "Show what a user may do on each cluster", RunAccessTest);
+    CLI::App* const test = Add(access, "test", "Show what an operator may do on each cluster", RunAccessTest);
     test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");
     Add(app_, "ui", "Print a sign-in link for the web interface", RunPage);
   }
@@ -431,7 +439,7 @@ class CommandLine {
     CLI::Option* const kind =
         validate->add_option("--kind", validate_.kind, "Kind of file (default: detected from its name or content)")
             ->check(CLI::IsMember(kinds));
-    validate->add_flag("--print-schema", validate_.print_schema, "Print the JSON Schema of cluster.yaml, for editors")
+    validate->add_flag("--print-schema", validate_.print_schema, "Print cluster.yaml's JSON Schema, for editors")
         ->excludes(files)
         ->excludes(kind);
   }
@@ -459,7 +467,7 @@ class CommandLine {
   void AddDescription(CLI::App* command) {
     CLI::Option_group* const which = command->add_option_group("description");
     which->add_option("-f,--file", given_.file, "The description file (YAML); - is standard input");
-    which->add_flag("--stored", given_.stored, "Use the last applied description instead of a file");
+    which->add_flag("--stored", given_.stored, "Use the last applied description, not a file");
     which->require_option(1);
     AddClusterArgument(*command, &given_.cluster, "The cluster; optional with a file, or if there is only one");
   }
@@ -468,7 +476,7 @@ class CommandLine {
     CLI::App* const plan =
         Add(app_, "plan", "Show the pcs commands that apply would run, and what Pacemaker would do", RunPlan);
     AddDescription(plan);
-    plan->add_flag("--exit-code", given_.tells_changes, "Exit with 5 if the cluster or its description would change");
+    plan->add_flag("--exit-code", given_.tells_changes, "Exit with 5 if the plan shows cluster or description changes");
     CLI::App* const describe =
         AddAboutCluster(app_, "describe", "Generate a description from a cluster's current configuration", RunDescribe);
     CLI::Option* const files =
@@ -485,19 +493,20 @@ class CommandLine {
                      "With --configuration: the resource, if the description has several")
         ->needs(files);
     CLI::Option* const stored = describe->add_flag(
-        "--stored", given_.stored, "Print the stored description instead of the cluster's current state");
+        "--stored", given_.stored, "Print the stored description, not the cluster's current state");
     stored->excludes(files);
     describe
         ->add_option("--url", given_.url,
-                     "A URL that your clients use (default: from the load balancer's configuration)")
+                     "A URL that your clients use (default: the stored one, or for a single application from the "
+                     "load balancer's configuration)")
         ->excludes(stored)
         ->excludes(files);
-    CLI::App* const apply = Add(app_, "apply", "Bring a cluster in line with its description", RunApply);
+    CLI::App* const apply = Add(app_, "apply", "Make a cluster match its description", RunApply);
     AddDescription(apply);
     apply->add_flag("--allow-disruption", given_.allow_disruption,
-                    "Also run steps that stop instances on a single node, which is drained first");
+                    "Also run steps that stop instances on a single node, which load balancers drain first");
     AddDurationOption(*apply, "--wait",
-                      "Maximum time to keep trying while it is refused, as it is during another operation or until "
+                      "How long to retry while refused, as during another operation or until "
                       "a new node has joined (default: do not wait)",
                       [this](absl::Duration time) { given_.wait = time; });
     AddWhy(apply, false);
@@ -530,16 +539,19 @@ class CommandLine {
         node, "out", "Drain a node and stop its cluster services so that you can power it off; undo with 'node back'",
         RunNodeOut);
     AddDurationOption(
-        *out, "--for", "Expected duration of the work, such as 4h; the silences of notify.conf last this long",
+        *out, "--for",
+        "Expected duration of the work, such as 4h; a cluster node's notify.conf silences last this long",
         [this](absl::Duration time) { given_.out_for = time; }, BareNumber::kRefused, absl::Hours(31 * 24))
         ->required();
     AddWait(out);
     AddAboutNode(node, "back",
-                 "Put a node back in service after 'node out' or a quarantine, and wait until it is serving",
+                 "Put a node back in service after 'node out' or a quarantine, and wait until it serves",
                  RunNodeBack,
                  /*needs_why=*/false)
         ->add_flag("--skip-smoke-test,--force", given_.skip_smoke_test,
                    "Return the node without a smoke test, even if it has failed; that needs the right to deploy");
+    node.get_subcommand("back")->get_option("--why")->description(
+        "The reason, for the journal; ignored for load balancers");
   }
 
   void AddDrill() {
@@ -580,12 +592,12 @@ class CommandLine {
       command->add_option("--schedule", given_.schedule, "The schedule's name (default: all schedules)");
       return command;
     };
-    AddAboutCluster(schedule, "list", "Show when each schedule's next drill begins, and anything that blocks it",
+    AddAboutCluster(schedule, "list", "Show each schedule's next windows, and what is known to block them",
                     RunScheduleList, kOnlyCluster);
     add("history", "Show the results of recent scheduled drills, and why any were missed", RunScheduleHistory,
         kOnlyCluster);
     CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause,
-                                "Only this cluster (default: all, but --schedule needs one)");
+                                "Only this cluster (default: all; with --schedule, the only one)");
     pause->add_option("--until", given_.until,
                       "End of the pause: a date, a time ('2027-01-07 08:00') or a duration (36h) (default: until "
                       "schedule resume)");
@@ -610,7 +622,7 @@ class CommandLine {
           AddLocal(render, "nginx", "Print the nginx upstreams for a description", RunRenderNginx),
           AddLocal(render, "apache", "Print the Apache balancers for a description", RunRenderApache)}) {
       kind->add_option("-f,--file", given_.file, "The description file (YAML); - is standard input")->required();
-      kind->add_option("--host", given_.host, "The load balancer's host; optional if all have the same configuration");
+      kind->add_option("--host", given_.host, "The load balancer's host; optional if all are configured alike");
       kind->add_option("--out", given_.out,
                        "Write complete files below this directory: that of nginx.conf, Apache's ServerRoot, or / for "
                        "HAProxy");
@@ -630,13 +642,13 @@ class CommandLine {
                       [times](absl::Duration lease) { *times->mutable_lease() = ToProto(lease); });
     AddDurationOption(*drain, "--deadline",
                       "Maximum time to drain, plus a check port's notices_within; open connections then get up to 30s "
-                      "more (default 30s, or longer with --min and --idle)",
+                      "more (default 30s, longer with --min and --idle; at most half the lease)",
                       [times](absl::Duration deadline) { *times->mutable_deadline() = ToProto(deadline); });
     AddDurationOption(*drain, "--min", "Minimum time to drain, even if no connection is open",
                       [times](absl::Duration least) { *times->mutable_min() = ToProto(least); });
     AddDurationOption(*drain, "--idle",
-                      "Drain until the server has received no request for this long; not with nginx, a check port or a "
-                      "driver without request counts",
+                      "Drain until the server has received no request for this long; needs HAProxy, Apache or a driver "
+                      "with request counts",
                       [times](absl::Duration idle) { *times->mutable_idle() = ToProto(idle); });
 
     AddAboutNode(route, "restore", "Put a drained node back in service on every load balancer, if it is healthy",
@@ -650,18 +662,20 @@ class CommandLine {
   void AddRouteShift(CLI::App* shift) {
     shift
         ->add_option("nodes", given_.nodes,
-                     "The nodes to put back in service; they must have been drained with 'route drain'")
+                     "The nodes to put back in service after 'route drain'")
         ->required();
     AddClusterOption(shift);
     shift
         ->add_option("--steps", given_.route.steps,
-                     "Traffic at each step, in percent of the node's full share; ascending, ending with 100 "
+                     "Percent of the node's configured weight at each step; ascending, ending with 100 "
                      "(default 5,25,50,100)")
         ->delimiter(',')
         ->allow_extra_args(false);
     AddDurationOption(*shift, "--hold", "How long to monitor each step (default 10s)",
                       [this](absl::Duration hold) { given_.route.hold = hold; });
-    shift->add_option("--budget-failures", given_.route.budget_failures, "Failed test requests allowed in total")
+    shift
+        ->add_option("--budget-failures", given_.route.budget_failures,
+                     "Total failed test requests allowed, outside the session test")
         ->capture_default_str();
     AddWhy(shift, true);
   }
@@ -670,7 +684,7 @@ class CommandLine {
     CLI::App& archive =
         AddFamily(app_, "archive", "Store, list and remove the archives and configurations that rollouts deploy");
     CLI::App* const push =
-        Add(archive, "push", "Upload an archive, or a directory of configuration files, to the coordinator",
+        Add(archive, "push", "Upload an archive or a configuration directory to the coordinator",
             RunArchivePush);
     push->add_option("file", given_.file, "The archive, such as app.war or app.tgz, or the configuration directory")
         ->required();
@@ -717,6 +731,10 @@ class CommandLine {
            false);
     AddWhy(AddAboutRollout(rollout, "resume", "Resume a paused rollout", RunRolloutResume, DefaultRollout::kToResume),
            false);
+    for (const char* const name : {"pause", "resume"}) {
+      rollout.get_subcommand(name)->get_option("--why")->description(
+          "The reason, for the journal of each cluster in progress");
+    }
     CLI::App* const back = AddAboutRollout(
         rollout, "rollback", "Roll back to the release that each node had before a rollout, even if no node is serving",
         RunRolloutRollback, DefaultRollout::kDeploymentInEffect);
@@ -758,7 +776,7 @@ class CommandLine {
 
   void AddNotify() {
     CLI::App& notify = AddFamily(app_, "notify", "Test the notifications about drills and failures");
-    Add(notify, "test", "Send a test notification to every recipient, and show which ones failed", RunNotifyTest);
+    Add(notify, "test", "Send a test notification to every recipient, and show which failed", RunNotifyTest);
   }
 
   CLI::App app_{"jettyfleet runs rolling deployments, OS patching and failover drills for Jetty on Pacemaker clusters.",

@@ -10,7 +10,7 @@ namespace jettyfleet {
 namespace {
 
 void AddJunitFile(CLI::App& command, DeployArguments* deploy) {
-  command.add_option("--junit", deploy->junit, "Also write the result to this file, as JUnit XML");
+  command.add_option("--junit", deploy->junit, "Also write the result to this JUnit XML file");
 }
 
 // The help shows the usual options, and leaves the rest to that of `rollout start`.
@@ -30,8 +30,9 @@ void AddNodeWorkOptions(CLI::App& command, Arguments* arguments, DeployArguments
   AddClusterArgument(command, &arguments->cluster);
   command.add_option("--why", arguments->why, "The reason, for the journal");
   CLI::Option* const continues =
-      command.add_flag("--continue", deploy->continues, "Continue after a pause, and follow it to its end");
-  command.add_flag("--dry-run", arguments->dry_run, "Show the plan, but change no node")->excludes(continues);
+      command.add_flag("--continue", deploy->continues, "Continue and follow a paused operation");
+  command.add_flag("--dry-run", arguments->dry_run, "Show the plan, but change no node; not with --junit")
+      ->excludes(continues);
   AddWaitForTurn(command, deploy);
   AddJunitFile(command, deploy);
 }
@@ -62,16 +63,19 @@ void AddDeployOptions(CLI::App& command, Arguments* arguments, DeployArguments* 
   HideOptionsExcept(command, {"canary", "pause-after-canaries", "no-canary", "bake", "resource"});
   command.add_option(
       "file", arguments->file,
-      "A WAR, a jar, a tree as tar or zip, a configuration directory, or the NAME:VERSION of a stored archive (then "
+      "A WAR, a jar, a tree as tar or zip, a configuration directory, or a stored archive's NAME:VERSION (then "
       "--kind, --name and --version are ignored)");
   AddClusterArgument(command, &arguments->cluster);
   command.add_option("--name", arguments->name, "The release's name (default: from the file's name)");
-  command.add_option("--version", arguments->version, "The version (default: from the file's name or its manifest)");
+  command.add_option("--version", arguments->version,
+                     "The version (default: from the file's name, manifest or checksum)");
   command.add_option("--why", arguments->why, "The reason, for the journal");
   AddArchiveOptions(command, arguments);
   CLI::Option* const continues =
-      command.add_flag("--continue", deploy->continues, "Continue a paused deployment, and follow it to its end");
-  command.add_flag("--dry-run", arguments->dry_run, "Upload the file and show the plan, but change no node")
+      command.add_flag("--continue", deploy->continues, "Continue and follow a paused deployment");
+  command
+      .add_flag("--dry-run", arguments->dry_run,
+                "Upload the file and show the plan, but change no node; not with --junit")
       ->excludes(continues);
   command.add_flag("--despite-blackout", deploy->despite_blackout, "Deploy even on a day that the description blocks");
   AddWaitForTurn(command, deploy);
@@ -82,7 +86,8 @@ void AddRollbackOptions(CLI::App& command, Arguments* arguments, DeployArguments
   AddClusterArgument(command, &arguments->cluster);
   CLI::Option* const to = command.add_option(
       "--to", deploy->to, "The version or checksum to roll back to (default: the one before the latest deployment)");
-  command.add_option("--id", arguments->id, "Undo the deployment with this ID (default: the latest)")->excludes(to);
+  command.add_option("--id", arguments->id, "Undo the single-cluster deployment with this ID (default: the latest)")
+      ->excludes(to);
   command.add_option("--resource", arguments->resource, "The resource; optional if only one has deployments");
   command.add_flag("--force", arguments->force,
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");
@@ -96,12 +101,19 @@ void AddPatchOptions(CLI::App& command, Arguments* arguments, DeployArguments* d
   AddPatchSpecOptions(command, arguments);
   HideOptionsExcept(command, {"node", "only-reboot", "reboot", "task"});
   AddNodeWorkOptions(command, arguments, deploy);
+  command.get_option("--node")->description(
+      "Only this node; may be repeated (default: all nodes, except after 'node out'; the DC last)");
+  command.get_option("--dry-run")
+      ->description("Download the updates and show the plan, but install nothing; not with --junit");
   command.add_flag("--despite-blackout", deploy->despite_blackout, "Patch even on a day that the description blocks");
 }
 
 void AddRestartOptions(CLI::App& command, Arguments* arguments, DeployArguments* deploy) {
   AddRestartSpecOptions(command, arguments);
   HideOptionsExcept(command, {"node", "resource"});
+  command.get_option("--node")->description(
+      "Only this node; may be repeated (default: all nodes with a running or failed instance; the DC last, unless "
+      "broken)");
   AddNodeWorkOptions(command, arguments, deploy);
 }
 
@@ -116,7 +128,8 @@ void AddSetupOptions(CLI::App& command, SetupArguments* setup) {
       ->delimiter(',')
       ->allow_extra_args(false);
   command.add_option("--url", setup->url,
-                     "A URL that your clients use (default: from the load balancer's configuration)");
+                     "A URL that your clients use (default with one application: from the load balancer's "
+                     "configuration)");
   command
       .add_option("--packages", setup->packages,
                   "The directory with the .deb or .rpm files; without them, the hosts use their repositories")

@@ -39,8 +39,9 @@ void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
     *other = scenario.second;
   };
   const char* const what =
-      "How each node is taken out of service (see 'jettyfleet drill scenarios'). Use 'all' to run the allowed "
-      "scenarios in turn, or 'coordinator' to move jettyfleet's coordinator to its other host";
+      "How each node is taken out of service (see 'jettyfleet drill scenarios'); dc-loss takes only the DC. 'all' "
+      "runs the allowed scenarios in turn (not with -l, --wait or --detach); 'coordinator' moves jettyfleet's "
+      "coordinator to its other host";
   AddChoiceOption(start, "--scenario", what, scenarios, choose)->required();
   start.add_flag_callback(
       "--allow-fencing", [spec] { spec->set_allow_fencing(true); },
@@ -48,8 +49,8 @@ void AddScenario(CLI::App& start, v1::DrillSpec* spec, OtherScenario* other) {
   Choices<v1::KillDaemon::Daemon> daemons;
   for (const ClusterDaemon& daemon : kClusterDaemons) daemons.emplace_back(daemon.name, daemon.daemon);
   AddChoiceOption(start, "--daemon",
-                  "With daemon-kill: the daemon to kill (default pacemaker-controld). With dc-loss: instead of fencing "
-                  "the DC, kill this daemon on it",
+                  "With daemon-kill: the daemon to kill (default pacemaker-controld). With dc-loss: kill it instead "
+                  "of fencing the DC",
                   daemons, [spec](auto daemon) { spec->set_daemon(daemon); });
 }
 
@@ -73,43 +74,44 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
       "lose contact");
   start.add_option_function<uint32_t>(
       "--min-serving", [spec](uint32_t value) { spec->set_min_serving(value); },
-      "Minimum number of other instances that must be serving while a node is out of service (default: the "
-      "description's min_serving)");
+      "How many other instances must be serving while a healthy node is out of service (default: the description's "
+      "min_serving)");
   const Choices<v1::ReturnPolicy> returns = {{"stay", v1::RETURN_POLICY_STAY}, {"require", v1::RETURN_POLICY_REQUIRE}};
   AddChoiceOption(start, "--return",
-                  "Whether an instance that moved to a spare node must move back when its original node returns to "
-                  "service. stay: it may remain there; require: the original node must run an instance again "
-                  "(default: require for deployments, otherwise stay)",
+                  "What happens to an instance that moved to a spare node. stay: it may remain there; require: the "
+                  "original node must run an instance again when it returns (default: require for deployments, "
+                  "otherwise stay)",
                   returns, [spec](auto policy) { spec->set_return_policy(policy); });
 }
 
 void AddTimes(CLI::App& start, v1::DrillSpec* spec) {
   AddDurationOption(start, "--lease",
-                    "Maximum time a node is held out of service, even if jettyfleet is down; a task or quarantine "
-                    "extends it (default 3m, or longer if draining, stopping and starting may need more time; at least "
+                    "Maximum time a node is held out of service, even if jettyfleet is down; rollouts and quarantines "
+                    "renew it (default 3m, or longer if draining, stopping and starting may need more time; at least "
                     "2m for an injected fault, 30m for a task)",
                     [spec](absl::Duration value) { *spec->mutable_lease() = ToProto(value); });
   AddDurationOption(start, "--drain-deadline",
-                    "Maximum time for each of the two phases of a drain, plus a check port's notices_within; open "
-                    "requests get up to twice this time (default 20s, or longer with --drain-min and --drain-idle)",
+                    "Maximum time in the drain state, plus a check port's notices_within; open requests get up to "
+                    "twice this time (default 20s, or longer with --drain-min and --drain-idle)",
                     [spec](absl::Duration value) { *spec->mutable_drain_deadline() = ToProto(value); });
   AddDurationOption(start, "--drain-min", "Minimum time to drain, even if no connection is open",
                     [spec](absl::Duration value) { *spec->mutable_drain_min() = ToProto(value); });
   AddDurationOption(start, "--drain-idle",
-                    "Drain until the server has received no request for this long; not with nginx, a check port or a "
-                    "driver without request counts",
+                    "Drain until the server has received no request for this long; needs HAProxy, Apache or a driver "
+                    "with request counts",
                     [spec](absl::Duration value) { *spec->mutable_drain_idle() = ToProto(value); });
   AddDurationOption(start, "--step-deadline",
-                    "Maximum time for each step without a limit of its own (default 1m; longer for a slow or "
-                    "unmeasured start, a long stop timeout or several applications; at least 5m for a task or if the "
-                    "node may be fenced)",
+                    "Maximum time for each step without a limit of its own (default 1m, or longer if starting or "
+                    "stopping may need more time; at least 5m for a task or if the node may be fenced)",
                     [spec](absl::Duration value) { *spec->mutable_step_deadline() = ToProto(value); });
   AddDurationOption(start, "--gate-deadline",
-                    "Maximum time to wait for a gate to open (default 30s, longer with a long health.timeout); "
-                    "a longer time also applies to audits. A rollout that is under way waits 2m by default",
+                    "Maximum wait for a gate to open (default 30s, longer with a long health.timeout, 2m once a "
+                    "rollout is under way); a longer time also applies to audits. Load balancer checks get at least "
+                    "3m, and Prometheus in mid-rollout 10m",
                     [spec](absl::Duration value) { *spec->mutable_gate_deadline() = ToProto(value); });
   AddDurationOption(start, "--change-timeout",
-                    "Maximum time for one change to the cluster, 30s to 3m (default 30s, longer if the DC is slow)",
+                    "Maximum time to add a ban, 30s to 3m (default 30s, longer if the DC is slow); other CIB changes "
+                    "get two thirds",
                     [spec](absl::Duration value) { *spec->mutable_change_timeout() = ToProto(value); });
   AddDurationOption(start, "--baseline",
                     "How long to measure baseline traffic before each node is taken out of service (default: up to 5s)",
@@ -121,15 +123,15 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
       "--budget-failed", [spec](uint32_t value) { spec->mutable_budget()->set_failed_requests(value); },
       "Maximum number of failed test requests (default 0, apart from those in progress when a virtual IP address "
       "moves; in drills of unplanned failures, the number of requests sent in 5s; a rollout by default counts only "
-      "those that taking a node out has caused, and compares the rest)");
+      "those caused by a node's absence, and compares the rest)");
   start.add_option_function<uint32_t>(
       "--budget-client-errors", [spec](uint32_t value) { spec->mutable_budget()->set_client_errors(value); },
-      "Maximum number of extra errors for real clients, on top of their normal error rate, as counted by HAProxy "
-      "(default: 20, counted in a rollout as for --budget-failed; no limit in drills of unplanned failures)");
+      "Maximum number of real clients' errors beyond their normal rate, as counted by HAProxy (default: 20, counted "
+      "in a rollout as for --budget-failed; no limit in drills of unplanned failures)");
   start.add_option_function<uint32_t>(
       "--budget-cut-connections", [spec](uint32_t value) { spec->mutable_budget()->set_cut_connections(value); },
-      "Maximum number of connections, such as WebSockets, that may be cut because they are still open when the drain "
-      "ends (default: no limit, only reported)");
+      "Maximum number of connections, such as WebSockets, cut because they outlast the drain (default: no limit, "
+      "only reported)");
   start.add_option_function<uint32_t>(
       "--budget-lost",
       [spec](uint32_t value) {
@@ -145,7 +147,7 @@ void AddBudget(CLI::App& start, v1::DrillSpec* spec) {
       },
       "Maximum number of test sessions that revert to an older state (default: no limit, but 0 with --budget-lost)");
   AddDurationOption(
-      start, "--budget-gap", "Maximum time during which test traffic gets no response (default: no limit)",
+      start, "--budget-gap", "Maximum time without a successful test response (default: no limit)",
       [spec](absl::Duration value) {
         const int64_t gap_ms = absl::ToInt64Milliseconds(value);
         spec->mutable_budget()->set_longest_gap_ms(static_cast<uint32_t>(gap_ms));
@@ -193,7 +195,7 @@ void SetTask(const std::string& name, v1::RolloutSpec* rollout) {
 CLI::Option* AddTarget(CLI::App& command, v1::RolloutSpec* rollout) {
   return command.add_option_function<std::string>(
       "--target", [rollout](const std::string& text) { rollout->set_target(text); },
-      "Where to deploy the archive or configuration (the first one, if you give several); optional if the "
+      "Where to deploy the archive or configuration (the first, if several); optional if the "
       "description specifies the path");
 }
 
@@ -212,7 +214,7 @@ CLI::Option* AddTaskLimits(CLI::App& command, v1::RolloutSpec* rollout) {
       [rollout](auto policy) { rollout->mutable_task()->set_reboot(policy); });
   AddDurationOption(
       command, "--task-limit",
-      "Maximum time for the task on each node; if it is exceeded, the rollout fails but the task keeps running "
+      "Time limit for each node's task; one --step-deadline later the rollout fails, but the task keeps running "
       "(default 1h)",
       [rollout](absl::Duration value) { *rollout->mutable_task()->mutable_time_limit() = ToProto(value); },
       BareNumber::kRefused);
@@ -225,11 +227,11 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
           .add_option_function<std::vector<std::string>>(
               "--archive", [rollout](const std::vector<std::string>& texts) { SetArchives(texts, rollout); },
               "NAME:VERSION of an archive or configuration stored on the coordinator (jettyfleet archive list); repeat "
-              "the option to deploy several together")
+              "to deploy several together")
           ->allow_extra_args(false);  // what follows may be the cluster
   CLI::Option* const restart = command.add_flag_callback(
       "--restart", [rollout] { rollout->set_restart_only(true); },
-      "Restart the instances one by one, without deploying a release");
+      "Restart the instances one by one, without deploying");
   CLI::Option* const task = AddTaskName(
       command, rollout,
       "Task from /etc/jettyfleet/tasks.d, such as os-update, to run on each node while its cluster services are "
@@ -250,8 +252,8 @@ void AddSlower(CLI::App& command, v1::DrillSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--budget-slower", [spec](uint32_t percent) { spec->mutable_budget()->set_slower_percent(percent); },
-          "How much slower than the others an updated node may stay, in percent; 0 disables the check (default 50 in "
-          "deployments)")
+          "How much slower than the others an updated node may stay, in percent; under 20ms always passes; 0 disables "
+          "the check (default 50 in deployments)")
       ->check(CLI::Range(0, 10'000));
 }
 
@@ -259,9 +261,9 @@ void AddWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
   command
       .add_option_function<uint32_t>(
           "--at-once", [spec](uint32_t clusters) { spec->set_at_once(clusters); },
-          "Maximum number of clusters to process in parallel (default 10). Running and failed clusters together never "
-          "exceed --max-failed, so clusters go one by one unless you raise that too. With -l alone, a rollout starts "
-          "on all clusters at once")
+          "Maximum number of clusters in parallel (default 10). None starts while --max-failed clusters are running "
+          "or have failed, so they go one by one unless you raise that too. With -l alone, a rollout starts on all "
+          "clusters at once")
       ->check(CLI::Range(1, 1000));
   command
       .add_option_function<uint32_t>(
@@ -285,7 +287,7 @@ void AddRolloutWaveOptions(CLI::App& command, v1::FleetSpec* spec) {
                     [spec](absl::Duration value) { *spec->mutable_bake() = ToProto(value); });
   command.add_flag_callback(
       "--take-back", [spec] { spec->set_take_back(true); },
-      "When failures stop the rollout, also roll back the clusters that had passed");
+      "When failures stop the rollout, also roll back the clusters that had passed, if the release can go back");
 }
 
 void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
@@ -307,29 +309,30 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       ->allow_extra_args(false);  // what follows may be the cluster
   command.add_flag_callback(
       "--pause-after-canaries", [spec] { spec->mutable_rollout()->set_pause_after_canaries(true); },
-      "Pause once the canaries are serving (default: one canary; waves, tasks and restarts need --canary), until "
-      "'deploy --continue' or 'rollout resume'");
+      "Pause once the canaries serve (default: one; broken nodes count as canaries; waves, tasks and restarts need "
+      "--canary), until 'deploy --continue' or 'rollout resume'");
   command
       .add_flag_callback(
           "--no-canary", [spec] { spec->mutable_rollout()->set_without_canaries(true); },
-          "Ignore the canaries, and the pause after them, that the description's `deploy` block has")
+          "Ignore the canaries and their pause in the description's `deploy` block")
       ->excludes("--canary")
       ->excludes("--pause-after-canaries");
   command
       .add_option_function<uint32_t>(
           "--max-unavailable", [spec](uint32_t nodes) { spec->mutable_rollout()->set_max_unavailable(nodes); },
-          "Maximum number of nodes out of service at once, after the canaries; min_serving and quorum still apply "
+          "Maximum number of healthy nodes taken out at once, after the canaries; min_serving and quorum still apply "
           "(default 1)")
       ->check(CLI::Range(1, 16));
   AddDurationOption(command, "--bake",
-                    "Minimum time to monitor each updated node before the next (default: 10s after the first "
-                    "and the last node, and after the others until the change has been seen to work; 2m after each "
-                    "with alerts.stop_on)",
+                    "Minimum time to monitor each updated node before the next, unless one is broken (default: 10s "
+                    "after the first and last node, and after others until the change has been seen to work; 2m after "
+                    "each with alerts.stop_on)",
                     [spec](absl::Duration value) { *spec->mutable_rollout()->mutable_bake() = ToProto(value); });
   AddDurationOption(
       command, "--start-deadline",
-      "How long an application may give no answer, or its own 503, after its change, as when it migrates a database; "
-      "the rollout then pauses and leaves it running (default 10m, or --step-deadline if you give that)",
+      "How long an application whose unit is active may give no answer, or its own 503, after its change, as when "
+      "migrating a database; by default the rollout then pauses and leaves it running (default 10m; with only "
+      "--step-deadline, that applies and the rollout fails)",
       [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};
@@ -344,8 +347,8 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       {"no-trial", v1::SMOKE_TEST_MODE_NO_TRIAL}, {"off", v1::SMOKE_TEST_MODE_OFF}, {"on", v1::SMOKE_TEST_MODE_ON}};
   AddChoiceOption(command, "--smoke-test",
                   "When to run the smoke test. on: first against the current release as a trial, then on each updated "
-                  "node before it receives traffic (default); no-trial: only on updated nodes (use this if the current "
-                  "release fails the test); off: never",
+                  "node before it receives traffic, except on spares (default); no-trial: only on updated nodes (if "
+                  "the current release fails the test); off: never",
                   modes, [spec](auto mode) { spec->mutable_rollout()->set_smoke_test(mode); });
   command.add_flag_callback(
       "--leave-files-behind", [spec] { spec->mutable_rollout()->set_leave_files_behind(true); },
@@ -353,7 +356,7 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
       "in the old tree");
   command.add_option_function<uint64_t>(
       "--rate", [spec](uint64_t value) { spec->mutable_rollout()->set_bytes_per_second(value); },
-      "Maximum download rate of each node, in bytes per second (default: no limit)");
+      "Maximum download rate per node, in bytes per second (default: no limit)");
   AddVisitOptions(command, spec);
   AddGroup(command, "When to stop", [&] { AddSlower(command, spec); });
   command

@@ -55,16 +55,16 @@ void AddRenewOptions(CLI::App* renew, Arguments* arguments) {
           ->check(CLI::Range(1, kAuthorityDays));
   renew
       ->add_option("--from", arguments->pki.replaced_directory,
-                   "Directory of the CA being replaced; reissue its current certificates, without extending any but "
-                   "the coordinator's")
+                   "Directory of the old CA; reissue its current certificates. Only the coordinator's is "
+                   "extended by more than a day")
       ->excludes(within);
   renew->add_option("--days", arguments->pki.days, "Validity period in days")
       ->transform(DurationAsDays)
       ->capture_default_str();
   renew
       ->add_option("--dns", arguments->pki.dns_names,
-                   "DNS name that browsers and Prometheus use for the coordinator; may be repeated. Replaces the names "
-                   "in the old certificate")
+                   "The coordinator's DNS name for browsers and Prometheus; may be repeated. Replaces the old "
+                   "certificate's names")
       ->allow_extra_args(false);
 }
 
@@ -73,7 +73,8 @@ void AddAccessOptions(CLI::App* command, int least, Arguments* arguments) {
   AddAuthority(command, arguments);
   CLI::Option_group* const whose = command->add_option_group("certificates");
   whose->add_option("--serial", arguments->pki.serial, "Serial number, as shown by `pki list` and `pki show`");
-  whose->add_option("--name", arguments->name, "Select all certificates issued to this node, host or person");
+  whose->add_option("--name", arguments->name,
+                    "This node's, host's or person's certificates (deny skips expired ones)");
   whose->require_option(least, 1);
 }
 
@@ -97,7 +98,7 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
       RunDeny);
   AddAccessOptions(deny, /*least=*/0, arguments);
   AddAccessOptions(add("allow", "Undo `pki deny`", RunAllow), /*least=*/1, arguments);
-  AddHostsOptions(add("hosts", "Create a file for each host, for use with `jettyfleet-agent join`", RunPkiHosts),
+  AddHostsOptions(add("hosts", "Create each host's file for `jettyfleet-agent join`", RunPkiHosts),
                   arguments);
   AddAuthority(add("list", "List all certificates issued by the CA", RunPkiList), arguments);
   AddRenewOptions(add("renew", "Renew certificates that expire soon or have expired, unless revoked", RunRenew),

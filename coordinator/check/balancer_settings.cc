@@ -47,8 +47,8 @@ Check BalancerSettingsCheck() {
   return {"routing.settings",
           v1::SEVERITY_WARNING,
           "nginx and keepalived have no setting that harms clients",
-          "nginx's max_fails and worker_shutdown_timeout and, with a check port, keepalived's scheduler on hosts with "
-          "an agent",
+          "nginx's max_fails and worker_shutdown_timeout and, with a check port, keepalived's scheduler on nodes and "
+          "listed load balancers",
           "With these settings, one broken page or one drained node makes other requests fail.",
           "change each setting as shown beside its host",
           BalancerSettings,

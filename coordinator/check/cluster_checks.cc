@@ -329,7 +329,7 @@ Verdict Recheck(const CheckInput& input) {
 std::vector<Check> ClusterChecks() {
   return {
       {"cluster.quorum", v1::SEVERITY_FATAL, "The cluster has quorum",
-       "which node crm_mon reports as DC, and the output of corosync-quorumtool on that node",
+       "which node crm_mon reports as DC, and whether Corosync on that node has quorum",
        "By default, Pacemaker starts nothing without quorum. CIB changes made in a minority partition may overwrite "
        "the majority's when the nodes rejoin.",
        "run 'corosync-quorumtool -s' on each node; bring back missing nodes", Quorum, nullptr},
@@ -340,9 +340,9 @@ std::vector<Check> ClusterChecks() {
        "the agents' connections to the coordinator", "Without its agent, the state of a node is unknown.",
        "run 'systemctl status jettyfleet-agent' on that node", Agents, nullptr},
       {"cluster.certificates", v1::SEVERITY_WARNING, "Certificates are valid for at least three more weeks",
-       "the certificates of the coordinator and connected agents, and the coordinator's own problems",
-       "An agent with an expired certificate is refused when it next connects. The state of its host is then unknown.",
-       "run 'jettyfleet pki renew --dir /etc/jettyfleet/authority --out new' and install the new files as "
+       "the certificates of the coordinator and agents, and the coordinator's own problems",
+       "An agent with an expired certificate is refused when it next connects.",
+       "for a certificate, run 'jettyfleet pki renew --out new' and install the new files as "
        "/usr/share/doc/jettyfleet*/administer.md shows; no restart is needed",
        Certificates, nullptr},
       {"cluster.agent-warnings", v1::SEVERITY_WARNING, "No agent has a warning",
@@ -352,12 +352,12 @@ std::vector<Check> ClusterChecks() {
       {"cluster.nodes", v1::SEVERITY_FATAL, "Every node is online", "crm_mon on the DC",
        "Other nodes carry the load of a node that is offline or in standby. On a node in maintenance mode, Pacemaker "
        "does not recover failed resources.",
-       "when work on the node is finished, start its cluster services and take it out of standby or maintenance mode. "
-       "If the node was taken out manually, run 'jettyfleet node back NODE'",
+       "when the work is finished, start the node's cluster services and end its standby or maintenance mode. "
+       "After 'jettyfleet node out', run 'jettyfleet node back NODE'",
        NodesOnline, nullptr},
       {"cluster.maintenance", v1::SEVERITY_FATAL, "Pacemaker manages the cluster", "the property maintenance-mode",
        "In maintenance mode Pacemaker does not recover failed resources.",
-       "end maintenance mode when work on the cluster is finished", Maintenance, nullptr},
+       "end maintenance mode when the work is finished", Maintenance, nullptr},
       {"cluster.quorum-margin", v1::SEVERITY_WARNING, "Quorum survives the loss of a node",
        "the votes and flags that corosync-quorumtool reports; with two_node, having quorum is enough",
        "Without spare votes, quorum is lost when one more node fails, and by default every instance stops.",
@@ -369,9 +369,9 @@ std::vector<Check> ClusterChecks() {
        "configure a working fence device ('pcs stonith list' shows the fence agents), then enable fencing", Fencing,
        nullptr},
       {"cluster.clocks", v1::SEVERITY_FATAL, "All clocks agree", "each node's clock, compared with the coordinator's",
-       "A lease expires according to the clock of the host that holds it. If that clock is wrong, the lease expires "
-       "too early or too late.",
-       "run 'chronyc makestep' on that node", Clocks, nullptr},
+       "A lease in the CIB expires by the DC's clock. If clocks differ and the DC changes, it expires too early or "
+       "too late.",
+       "correct the wrong clock, for example with 'chronyc makestep'", Clocks, nullptr},
       {"cluster.time-service", v1::SEVERITY_WARNING, "A time service synchronises each clock",
        "whether the kernel reports the clock as synchronised (STA_UNSYNC in adjtimex)",
        "Without synchronisation, clocks drift apart.",
@@ -392,16 +392,16 @@ std::vector<Check> ClusterChecks() {
        nullptr},
       {"cluster.daemons-at-boot", v1::SEVERITY_WARNING, "Cluster services start at boot",
        "whether pacemaker and pcsd are enabled, and corosync is not masked",
-       "If pacemaker is not enabled, a fenced node does not rejoin the cluster after it reboots. If pcsd is not "
+       "If pacemaker is not enabled, a fenced node does not rejoin after it reboots. If pcsd is not "
        "enabled, pcs on other nodes cannot reach the node.",
-       "run 'systemctl enable pacemaker pcsd' on that node", DaemonsAtBoot, nullptr},
+       "run 'systemctl enable pacemaker pcsd' on that node, or unmask corosync", DaemonsAtBoot, nullptr},
       {"cluster.versions", v1::SEVERITY_WARNING, "All nodes run the same version of Pacemaker",
-       "crm_mon's mixed_version on the DC",
+       "crm_mon's mixed_version on the DC, which compares the online nodes' feature sets",
        "Once an upgraded node is DC, nodes with the older version may be unable to rejoin if they leave the cluster.",
        "upgrade the other nodes, one at a time (/usr/share/doc/jettyfleet*/reference/nodes.md)", OneVersion, nullptr},
       {"cluster.self-updates", v1::SEVERITY_WARNING, "No node installs updates automatically",
        "the enabled timers of unattended-upgrades and dnf-automatic, if they install updates",
-       "An automatic update of Corosync or Pacemaker restarts it on every node within the same hour.",
+       "An automatic update can restart Corosync or Pacemaker on every node within the same hour.",
        "run 'systemctl disable --now TIMER' on that node, and install updates with 'jettyfleet patch CLUSTER' "
        "(/usr/share/doc/jettyfleet*/patch.md)",
        SelfUpdates, nullptr},
@@ -409,7 +409,7 @@ std::vector<Check> ClusterChecks() {
        "cluster-recheck-interval in the CIB",
        "Drills and rollouts take a node out with a rule that expires, so the node returns even if jettyfleet is down. "
        "If the interval is 0, Pacemaker does not notice the expiry.",
-       "set cluster-recheck-interval to a value greater than 0", Recheck, nullptr},
+       "set cluster-recheck-interval above 0", Recheck, nullptr},
   };
 }
 

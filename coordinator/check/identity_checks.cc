@@ -413,23 +413,24 @@ std::vector<Check> IdentityChecks() {
   return {
       {"identity.archives", v1::SEVERITY_FATAL, "Every node has the same archives",
        "SHA-256 of each file below the deployment directory, lib/ext and identity.archives, except logs, temporary "
-       "files and paths.volatile. Without identity.archives, it also covers the jars, WARs or directory tree that the "
-       "JVM runs",
-       "If the archives differ, the version that a client gets depends on which node answers.",
+       "files and data in paths.volatile. Without identity.archives or Jetty's deployment directory, it covers the "
+       "jars, WARs or tree that the JVM runs",
+       "If the archives differ, the version a client gets depends on which node answers.",
        "if a deployment is paused, run the command after 'next:' in 'jettyfleet status CLUSTER'. Otherwise 'jettyfleet "
        "archive list' shows versions and checksums; deploy the correct version with 'jettyfleet deploy NAME:VERSION "
        "CLUSTER'",
        nullptr, Archives},
       {"identity.release", v1::SEVERITY_WARNING, "Nodes have the release from the last rollout",
-       "SHA-256 of the files that jettyfleet has deployed last, but not of trees or configurations. A file that the "
+       "SHA-256 of the files last deployed to identity.archives, but not of trees or configurations. A file that the "
        "site has replaced on all nodes passes, as long as all instances answer",
-       "A manually copied file does not appear in any report, and a rollback would restore a different file.",
-       "find the correct archive with 'jettyfleet archive list', and deploy it with 'jettyfleet deploy "
+       "A manually copied file bypasses a deployment's tests, and a rollback would restore a different file.",
+       "find the correct archive with 'jettyfleet archive list', and run 'jettyfleet deploy "
        "NAME:VERSION CLUSTER'",
        nullptr, Release},
       {"identity.configuration", v1::SEVERITY_WARNING, "Every node has the same configuration",
        "SHA-256 of the configuration files (in jetty.base or Tomcat's conf), the environment files and the files in "
-       "identity.configuration. A node's own name, address and worker name may differ, as may files that match "
+       "identity.configuration. A node's name, its entry in 'addresses' and its workerName property may "
+       "differ, as may files that match "
        "identity.may_differ",
        "A setting that is missing on one node goes unnoticed until that node is the only one in service.",
        "run 'jettyfleet check CLUSTER --diff'; make the files the same, or add them to identity.may_differ", nullptr,

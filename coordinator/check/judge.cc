@@ -27,15 +27,15 @@ std::vector<Check> DescriptionChecks() {
   return {
       {"description.checks", v1::SEVERITY_WARNING, "All check overrides are valid and current",
        "the ids and end dates under 'checks' in the description",
-       "An override is ignored if it has expired or names an unknown check, even though it still appears in the "
-       "description.",
+       "An override is ignored if it has expired or names an unknown check.",
        "correct 'checks' in cluster.yaml, then run 'jettyfleet apply -f cluster.yaml'", Overrides, nullptr},
       {"description.drilled", v1::SEVERITY_WARNING, "Drills pass as often as the description requires",
        "drilled_every in the description, and when the last drill of each scheduled scenario passed",
        "A passed drill proves only that the cluster could survive the loss of a node at that time. Later changes may "
        "break failover.",
-       "run 'jettyfleet drill start CLUSTER --scenario evict --why TEXT', or the overdue scenario; 'jettyfleet "
-       "schedule history CLUSTER' shows why scheduled drills did not pass",
+       "run 'jettyfleet drill start CLUSTER --scenario evict --why TEXT', or the overdue scenario (add --resource "
+       "if there are several applications); 'jettyfleet schedule history CLUSTER' shows why scheduled drills did not "
+       "pass",
        Drilled, nullptr},
   };
 }

@@ -337,13 +337,15 @@ std::vector<Check> ResourceChecks() {
   static constexpr char kApply[] = "run 'jettyfleet plan -f cluster.yaml', then 'jettyfleet apply -f cluster.yaml'";
   return {
       {"resource.exists", v1::SEVERITY_FATAL, "A cluster resource runs the unit",
-       "primitives of class systemd in the CIB", "Without a resource, nothing restarts the unit after a failure.",
+       "primitives of class systemd in the CIB",
+       "Without a resource, Pacemaker cannot restart the unit. 'apply' refuses duplicate resources.",
        kApply, nullptr, Exists},
       {"resource.monitor", v1::SEVERITY_WARNING, "The resource is monitored as described",
-       "the monitor operation in the CIB", "The interval determines how long a dead instance goes unnoticed.", kApply,
+       "the monitor operation in the CIB", "The interval limits how long a dead instance goes unnoticed.", kApply,
        nullptr, OfPrimitive<Monitor>},
       {"resource.cloned", v1::SEVERITY_FATAL, "The resource is cloned",
-       "whether the primitive is part of a clone in the CIB", "Without a clone, only one node serves.", kApply, nullptr,
+       "whether the primitive is part of a clone in the CIB",
+       "Without a clone, only one node serves. 'apply' cannot clone a group's member.", kApply, nullptr,
        OfPrimitive<Cloned>},
       {"resource.clone-settings", v1::SEVERITY_FATAL, "clone-max and clone-node-max are as described",
        "the clone's meta attributes",
@@ -357,29 +359,29 @@ std::vector<Check> ResourceChecks() {
        "crm_mon on the DC", "Every missing instance reduces capacity.", "fix the cause shown for each node", nullptr,
        Instances},
       {"resource.releases", v1::SEVERITY_WARNING, "No node is excluded for having the wrong release",
-       "the location rules that require a specific release (jettyfleet-release-…), and the node attributes of the same "
-       "name that record each node's release",
-       "After a deployment, only nodes with the new release may run the application. A node that joins later runs no "
-       "instance until it has that release.",
+       "location rules that require a specific release (jettyfleet-release-…), and node attributes of that name, "
+       "which record each node's release",
+       "After a complete deployment, only nodes with the new release may run the application. A node that joins later "
+       "runs no instance until it has that release.",
        "'jettyfleet status CLUSTER' shows whether the node is being updated. 'jettyfleet plan -f cluster.yaml' lists "
-       "location rules that do not match any archive in the description, and 'apply' removes them",
+       "location rules that match no described archive or configuration, and 'apply' removes them",
        nullptr, OfPrimitive<Releases>},
       {"resource.healthy", v1::SEVERITY_FATAL, "No instance is blocked, failed, unmanaged or disabled",
        "crm_mon on the DC", "Pacemaker does not start, stop or recover an unmanaged or blocked instance.",
        "if an instance failed, fix the cause and clean up the failures. If the resource is disabled or unmanaged, "
-       "enable or manage it again when your maintenance work is finished",
+       "enable or manage it again after your maintenance",
        nullptr, Healthy},
       {"resource.not-pinned", v1::SEVERITY_WARNING, "No constraint pins the resource",
        "location, order, colocation and ticket constraints on the resource or its clone, except jettyfleet-… and cli-…",
        "A constraint can keep an instance from starting, by banning it from a node or making it wait for another "
        "resource.",
-       "list the constraints with 'pcs constraint --full', and delete those that are no longer needed", nullptr,
+       "list the constraints with 'pcs constraint --full', and delete obsolete ones", nullptr,
        OfPrimitive<NotPinned>},
       {"resource.interleave", v1::SEVERITY_WARNING, "Ordered clones are interleaved",
-       "order constraints between clones, and the interleave setting of the dependent ('then') clone",
-       "Without interleave, all instances of the dependent ('then') clone restart whenever the 'first' clone starts on "
-       "any node, for example when a node returns.",
-       "if both clones run on the same nodes and the order constraint waits for a start (not a promotion), "
+       "order constraints between clones, and the dependent ('then') clone's interleave setting",
+       "Without interleave, all instances of the dependent clone restart whenever the 'first' clone starts on "
+       "any node, as when a node returns.",
+       "if both clones run on the same nodes and the constraint waits for a start (not a promotion), "
        "set interleave=true on the dependent clone. Otherwise, make the constraint optional",
        nullptr, Interleaved},
   };

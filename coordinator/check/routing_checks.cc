@@ -181,15 +181,14 @@ std::vector<Check> RoutingChecks() {
        nullptr},
       {"routing.servers", v1::SEVERITY_FATAL, "The load balancer's servers match the nodes",
        "the load balancer's servers, compared with the description and the nodes",
-       "A node that is missing from the backend gets no traffic. If a server in the backend has no node behind it, "
-       "requests to that server fail.",
-       "give the backend one server for each node, under the name that load_balancers[].servers has; a driver's "
+       "A node missing from the backend gets no traffic. Requests to a server with no node behind it fail.",
+       "give the backend one server for each node, named as in load_balancers[].servers; a driver's "
        "'status' must list all of them",
        Servers, nullptr},
       {"routing.addresses", v1::SEVERITY_FATAL, "Each server has the address of its own node",
        "the server addresses that the load balancer reports, compared with the description and the nodes' actual "
        "addresses",
-       "If a server has another node's address, jettyfleet drains the wrong node.", kConfig, Addresses, nullptr},
+       "Draining would affect the wrong node, so rollouts and drills are refused.", kConfig, Addresses, nullptr},
       {"routing.up", v1::SEVERITY_FATAL, "Every server is up",
        "each server's status and last health check, compared with where instances run; a spare node's server may be "
        "down",
@@ -199,12 +198,14 @@ std::vector<Check> RoutingChecks() {
        Up, nullptr},
       {"routing.left-out", v1::SEVERITY_WARNING, "No server is drained or has a reduced weight",
        "the load balancer's administrative states and weights, and jettyfleet's leases",
-       "A server that is left drained by mistake goes unnoticed until the other servers cannot carry the load.",
-       "if a lease holds the server, run the command shown next to that server. To undo changes made outside "
-       "jettyfleet, run 'jettyfleet route apply CLUSTER --take-over --why TEXT'",
+       "A server left drained by mistake goes unnoticed until the others cannot carry the load.",
+       "if a lease holds the server, run the command shown beside it. To undo changes made outside "
+       "jettyfleet, run 'jettyfleet route apply CLUSTER --take-over --why TEXT'; a check port's socket must also be "
+       "enabled",
        NotLeftOut, nullptr},
       {"routing.own-checks", v1::SEVERITY_WARNING, "The load balancer checks the application",
-       "the load balancer's last check of each server; n/a if it reports none",
+       "HAProxy's last check of each server, or whether a check port is polled; Apache's TCP checks also pass; n/a if "
+       "no health is reported",
        "A plain TCP check passes even if Jetty answers 503 to every request.",
        "change the load balancer's checks as shown beside each server", OwnChecks, nullptr},
       UploadsCheck(),

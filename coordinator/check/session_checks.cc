@@ -309,8 +309,7 @@ std::vector<Check> SessionChecks() {
        nullptr, WorkerNames},
       {"sessions.login-loop", v1::SEVERITY_FATAL, "Logins last longer than one request",
        "where Jetty keeps sessions, and the affinity in the description",
-       "With sessions in memory and no affinity, the next request may reach a node that does not have the user's "
-       "session.",
+       "With sessions in memory and no affinity, the next request may reach a node without the user's session.",
        kAffinity, nullptr, LoginLoop},
       {"sessions.stale-copies", v1::SEVERITY_FATAL, "No node answers from a stale cached session",
        "the session cache in Jetty's configuration, and the affinity in the description",
@@ -320,8 +319,7 @@ std::vector<Check> SessionChecks() {
        nullptr, StaleCopies},
       {"sessions.flushed", v1::SEVERITY_WARNING, "Sessions are stored before the response is sent",
        "jetty.session.flushOnResponseCommit, with an external store and no affinity",
-       "By default Jetty stores a session after sending the response. The next request may reach another node before "
-       "the session has been stored.",
+       "By default Jetty stores a session after sending the response, so the next request may reach another node first.",
        "set jetty.session.flushOnResponseCommit=true and jetty.session.savePeriod.seconds=60 in start.d on every node",
        nullptr, Flushed},
       {"sessions.file-store", v1::SEVERITY_FATAL, "Nodes do not depend on a file store to share sessions",
@@ -333,9 +331,9 @@ std::vector<Check> SessionChecks() {
        "Without a backing store, a session is lost when memcached evicts it.",
        "enable a session store in addition to session-store-cache", nullptr, SecondLevel},
       {"sessions.store-reachable", v1::SEVERITY_FATAL, "Every node can reach the session store",
-       "whether each node can connect to the store (PING for Redis, otherwise a TLS or TCP connection)",
-       "A node that cannot reach the store still answers, but loses sessions.",
-       "check the network between that node and the session store, and check sessions.store_address in the description",
+       "whether each node can connect to the store (PING if Jetty's configuration names Redis, otherwise TLS or TCP)",
+       "A node that cannot reach the store loses sessions or stalls requests.",
+       "check that node's connection to the store, and sessions.store_address in the description",
        nullptr, StoreReachable},
       {"sessions.affinity", v1::SEVERITY_FATAL, "Clients keep their sessions",
        "the sessions of four test clients at the top-level traffic.url, even for other applications; n/a if it starts "

@@ -23,18 +23,18 @@ names where required. Run it before and after you change a cluster.
 | `--rehash` | recomputes the checksum of every file; takes up to five minutes |
 | `--watch [--interval 10s]` | repeats the checks and prints only changes; keeps running if the coordinator restarts |
 | `--list`, `--explain ID` | lists all checks, or explains one |
-| `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Checks that are silenced or do not apply are reported as skipped, and those of severity *info* pass |
+| `-o json`, `-o junit` | prints machine-readable output. JUnit reports a failed check as a failure and an unknown result as an error. Silenced and `n/a` checks are reported as skipped, and those of severity *info* pass |
 
 `-o junit` excludes `--watch`, `--list` and `--explain`.
 
 | severity | meaning |
 |---|---|
-| fatal | Clients get wrong responses or none, either now or eventually. |
+| fatal | Clients get wrong responses or none, now or eventually, or operating the cluster is unsafe. |
 | warning | The problem would make the next failure worse, or could hide a failure. |
 | info | The finding is for information only. |
 
 A check whose result could not be observed is **unknown**. It counts as not passed, and the finding gives the reason.
-The exit code is 0 if every check passed, except those that are silenced or have severity *info*. The description can
+The exit code is 0 if every check passed, except silenced and *info* checks. The description can
 [silence a check or lower its severity](cluster-yaml.md#check-keys) for a limited time.
 
 ## Checks that do not apply
@@ -47,10 +47,10 @@ JSON they appear as passed, with `notApplicable` set.
 |---|---|
 | `identity.jetty` | always; `identity.archives` compares the jars or WARs instead |
 | `identity.configuration` | if the application has no environment file, no Tomcat `conf` directory, and nothing under `identity.configuration` |
-| `paths.proven` | if the unit and `paths` name no writable directory, and Tomcat's `logs` and `work` are absent |
+| `paths.proven` | if it runs on every node, the unit and `paths` name no writable directory, and Tomcat's `logs` and `work` are absent |
 | `sessions.mode`, `.worker-names`, `.stale-copies`, `.flushed`, `.file-store`, `.second-level` | always; `sessions.affinity` measures whether clients keep their sessions |
-| `sessions.login-loop` | if the description specifies an external session store and no affinity |
-| `sessions.store-reachable` | if `sessions` specifies neither an external store nor `store_address` |
+| `sessions.login-loop` | if `sessions.store` is `jdbc` or `other`, without affinity |
+| `sessions.store-reachable` | if `sessions` exists, but specifies neither `jdbc`, `other` nor `store_address` |
 
 If a node's kind of server is unknown, for example because its agent is too old, these checks report unknown for
 what they cannot read.
@@ -72,9 +72,9 @@ Otherwise the remedy says `no command is offered` and gives one of these reasons
 |---|---|
 | `would stop`, `would demote`, `would fence` | Make the change when a disruption is acceptable, or remove its cause. |
 | `would not help` | The finding has another cause, for example a setting on a group or in the resource defaults. |
-| `cannot be predicted while` | Pacemaker never stops an unmanaged resource, so the simulation would not show the disruption. First end maintenance mode, or make the resource managed again. |
-| `could not be tried` | See the error in the message. The agent on the DC must not be older than the coordinator. |
-| `was not tried` | Further simulations are skipped once they have taken 45 seconds in total, or while an operation is waiting for the check. Fix the other findings, and check again. |
+| `cannot be predicted while` | Pacemaker never stops an unmanaged resource, so the simulation would hide the disruption. First end maintenance mode, or make the resource managed again. |
+| `could not be tried` | See the error message. The agent on the DC must not be older than the coordinator. |
+| `was not tried` | Further simulations are skipped after 45 seconds in total, or while an operation is waiting for the check. Fix the other findings, and check again. |
 | `while operation` | Wait until the operation has ended. |
 
 Each finding's commands are simulated separately, against the cluster's current state, so check again after
@@ -85,7 +85,7 @@ next time, or what was changed manually in maintenance mode. Nothing is simulate
 
 | to check | you need |
 |---|---|
-| files, paths, packages | `jettyfleet-inspect`, which is installed with the agent |
+| files, paths, packages | `jettyfleet-inspect`, installed with the agent |
 | whether the application can write | a running unit, because access is tested as the unit's user in the unit's own mount namespace |
 | affinity and reachability | `load_balancers` and the top-level `traffic.url`, for test requests |
 | whether a server's forwarded address is right | `addresses` in the description |
@@ -94,11 +94,11 @@ A check that lacks one of these reports unknown.
 
 ## What it does on the nodes
 
-- **Marker files.** In each directory that the application writes to, or whose files the check compares between nodes,
+- **Marker files.** In each [known directory](#paths) that the application writes to, or whose files the check compares,
   every node creates a file `jettyfleet-marker-…` with two comment lines. If another node sees the file, the directory
-  is shared. Archives found only through the JVM get no marker. The files are removed right after the check, or when the
-  caller disconnects. If the application is listing the directory, the removal waits up to 0.8 s. A timer or the agent
-  removes leftovers within minutes. Nothing else is changed.
+  is shared. Single configuration files, and archives found only through the JVM, get no marker. Markers are removed
+  right after the check, or when the caller disconnects. If the application is listing the directory, each removal
+  attempt waits up to 0.8 s. A timer or the agent removes leftovers within minutes. Nothing else is changed.
 - **Directories that Jetty lists at its start.** Jetty exits if a file disappears from `modules`, `resources` or `lib`
   while it lists them. They get a marker only if they are on a bind mount or not on a local disk, or if `paths`
   or the unit names them.
@@ -106,14 +106,15 @@ A check that lacks one of these reports unknown.
   into its `WEB-INF`. A directory without `WEB-INF` gets no marker. Its mount decides instead: it counts as shared
   if two nodes have the same directory of one file server. The result is unknown on a type of file system that may be
   local or shared, such as most FUSE types.
-- **Requests.** New clients request `traffic.url` until every node has answered, for at most ten seconds and twelve
-  clients per node. Then four clients send four requests each, or `traffic.requests` at least twice. If the URL names a
-  load balancer's host, this is repeated for the others.
-- **Files.** Jetty's files are read as Jetty's user. They are read as root only if no other user
-  can replace them. An unchanged file is read again every four to seven days. Without `--rehash`, reading stops after
-  seven seconds; the remaining files are unknown, and the next check continues with them.
-- **Secrets** are masked before they leave the node. Masking covers private keys, credentials in URLs, and the values of
-  settings with names such as `DB_PASS`, `STOP.KEY`, `api.key` or `clientSecret`, but not `keyStorePath`. It applies to
+- **Requests.** New clients request `traffic.url` until every serving node has answered, for at most ten seconds and
+  twelve clients per node. Then, within ten seconds, four clients send four requests each, or `traffic.requests` at
+  least twice. If the URL names a load balancer's host, this is repeated for the others.
+- **Files.** Jetty's files are read as Jetty's user. Root reads only the unit's own files, and everything
+  under a compared path that no other user can replace. An unchanged file is read again every four to seven days.
+  Without `--rehash`, reading stops after seven seconds; the remaining files are unknown, and the next check continues
+  with them.
+- **Secrets** are masked before they leave the node. Masking covers PEM private keys, credentials in URLs, and the values of
+  settings such as `DB_PASS`, `STOP.KEY`, `api.key` or `clientSecret`, but not `keyStorePath`. It applies to
   files (including XML) and to the unit's environment and command lines. A secret with an unusual name is not masked. A
   masked value appears as `***` and four hexadecimal digits, which show whether it differs between nodes. If a file is
   not world-readable, `--diff` masks each entire line in this way. Only names that identify the node remain visible,
