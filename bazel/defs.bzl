@@ -45,22 +45,27 @@ def _is_test_helper(deps):
             "//bazel:grpc" not in deps)
 
 def _together(name, srcs):
-    """The sources of a target as one translation unit, and what that has to be able to read."""
+    """Returns the sources of a target as one translation unit, and whether it consists of several files.
+
+    The files are copied into it. To include them, they would have to be declared as headers, and the compile cache would
+    then miss for every dependent target whenever one of them changes.
+    """
     sources = [src for src in srcs if src.endswith(".cc")]
     if len(sources) < 2:
-        return srcs, []
-    package = native.package_name()
+        return srcs, False
+    parts = ["echo '#line 1 \"%s/%s\"'; cat $(location %s)" % (native.package_name(), src, src) for src in sources]
     native.genrule(
         name = name + "_together",
+        srcs = sources,
         outs = [name + "_together.cc"],
-        cmd = "printf '#include \"%s\"\\n' " + " ".join([package + "/" + src for src in sources]) + " >$@",
+        cmd = "{ " + "; ".join(parts) + "; } >$@",
         visibility = ["//visibility:private"],
     )
     others = [src for src in srcs if src not in sources]
     return select({
         _ALONE: srcs,
         "//conditions:default": [name + "_together.cc"] + others,
-    }), sources
+    }), True
 
 def jf_library(name, srcs = [], copts = [], deps = [], **kwargs):
     """A cohesive group of files, compiled as one.
@@ -72,20 +77,19 @@ def jf_library(name, srcs = [], copts = [], deps = [], **kwargs):
       deps: other libraries.
       **kwargs: passed to the cc_library.
     """
-    together, textual = _together(name, srcs)
+    together, is_joined = _together(name, srcs)
 
     if not srcs:
         flags, headers = [], []
     elif _is_test_helper(deps):
         flags, headers = test_headers()
     else:
-        # What the sources of a target keep to themselves is in an included file then.
-        flags, headers = _headers(deps, ["-Wno-subobject-linkage"] if textual else [])
+        # GCC takes the joined sources for included files, in which it warns of members from an unnamed namespace.
+        flags, headers = _headers(deps, ["-Wno-subobject-linkage"] if is_joined else [])
     native.cc_library(
         name = name,
         srcs = together,
         copts = WARNINGS + copts + flags,
-        textual_hdrs = textual,
         deps = deps + headers,
         **kwargs
     )
