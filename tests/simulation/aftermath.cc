@@ -38,6 +38,7 @@ class AftermathRun {
       chance().Percent(55) ? GiveAnyCommand() : CauseAnyTrouble();
     }
     WaitAnyTime();
+    if (chance().Percent(30)) CrashApplicationsInQuarantine();
     FollowStatus();
     for (const std::string& violation : watch_.violations()) result_.violations.push_back(violation);
     for (const HistoryEvent& event : world_.history().events()) {
@@ -152,6 +153,27 @@ class AftermathRun {
     if (world_.cluster().nodes().at(node).powered) world_.RebootNode(node, boot_after);
   }
 
+  // What has made a node fail, such as a patch, often ends its JVM too, and Pacemaker records that.
+  void CrashApplicationsInQuarantine() {
+    WaitWhileBusy();
+    for (const v1::QuarantinedNode& quarantine : world_.coordinator().view().quarantined) {
+      if (quarantine.problem().empty() || quarantine.has_clients()) continue;
+      Note(absl::StrCat("the application on ", quarantine.node(), " crashes"));
+      world_.cluster().KillUnit(quarantine.node());
+    }
+  }
+
+  // `node back` clears no failure in Pacemaker, and its client would wait in vain for that.
+  void CheckThatNodeBackCanEnd(const std::string& command) {
+    for (const v1::QuarantinedNode& quarantine : world_.coordinator().view().quarantined) {
+      const std::string& node = quarantine.node();
+      if (!command.starts_with(absl::StrCat("jettyfleet node back ", node)) || world_.agent(node).IsOutByHand())
+        continue;
+      if (world_.cluster().nodes().at(node).failed.empty()) continue;
+      result_.violations.push_back(absl::StrCat("way-out: `status` names '", command, "' despite a failed action"));
+    }
+  }
+
   // Files that a person has copied are that person's to repair, which `status` asks for.
   void RepairCopiedFiles() {
     SimCluster& cluster = world_.cluster();
@@ -184,6 +206,7 @@ class AftermathRun {
       if (next.empty()) continue;
       problems.push_back(absl::StrCat("`status` still names '", next, "'"));
       ++result_.commands_of_status;
+      CheckThatNodeBackCanEnd(next);
       Type(std::string(absl::StripPrefix(next, "jettyfleet ")));
     }
     for (const std::string& problem : problems) result_.violations.push_back(absl::StrCat("way-out: ", problem));
