@@ -736,7 +736,8 @@ class CommandLine {
           "The reason, for the journal of each cluster in progress");
     }
     CLI::App* const back = AddAboutRollout(
-        rollout, "rollback", "Roll back to the release that each node had before a rollout, even if no node is serving",
+        rollout, "rollback",
+        "Roll back to the release that the cluster had before a rollout, even if no node is serving",
         RunRolloutRollback, DefaultRollout::kDeploymentInEffect);
     back->add_flag("--force", given_.force,
                    "Roll back even a version that was pushed with --cannot-go-back or has since been replaced");

@@ -64,8 +64,8 @@ void AddWhichNodes(CLI::App& start, v1::DrillSpec* spec) {
           [spec](const std::vector<std::string>& nodes) {
             for (const std::string& node : nodes) spec->add_nodes(node);
           },
-          "Only this node of a single cluster; may be repeated (default: all nodes that run an instance, and for a "
-          "task the others too; the DC last, unless broken)")
+          "Only this node of a single cluster; may be repeated (default: all nodes with a running or failed instance, "
+          "or for a task all except after 'node out'; the DC last, unless broken)")
       ->delimiter(',')
       ->allow_extra_args(false);  // what follows may be the cluster
   start.add_flag_callback(
@@ -227,7 +227,8 @@ void AddWhat(CLI::App& command, v1::RolloutSpec* rollout) {
           .add_option_function<std::vector<std::string>>(
               "--archive", [rollout](const std::vector<std::string>& texts) { SetArchives(texts, rollout); },
               "NAME:VERSION of an archive or configuration stored on the coordinator (jettyfleet archive list); repeat "
-              "to deploy several together")
+              "to deploy several together. Nodes that already serve it are skipped (exceptions: "
+              "/usr/share/doc/jettyfleet/reference/releases.md)")
           ->allow_extra_args(false);  // what follows may be the cluster
   CLI::Option* const restart = command.add_flag_callback(
       "--restart", [rollout] { rollout->set_restart_only(true); },

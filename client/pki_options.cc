@@ -98,8 +98,7 @@ void AddPkiCommands(const std::function<CLI::App*(const char* name, const char* 
       RunDeny);
   AddAccessOptions(deny, /*least=*/0, arguments);
   AddAccessOptions(add("allow", "Undo `pki deny`", RunAllow), /*least=*/1, arguments);
-  AddHostsOptions(add("hosts", "Create each host's file for `jettyfleet-agent join`", RunPkiHosts),
-                  arguments);
+  AddHostsOptions(add("hosts", "Create each host's file for `jettyfleet-agent join`", RunPkiHosts), arguments);
   AddAuthority(add("list", "List all certificates issued by the CA", RunPkiList), arguments);
   AddRenewOptions(add("renew", "Renew certificates that expire soon or have expired, unless revoked", RunRenew),
                   arguments);

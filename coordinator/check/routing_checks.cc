@@ -180,7 +180,7 @@ std::vector<Check> RoutingChecks() {
        "add load_balancers to the description (/usr/share/doc/jettyfleet*/reference/cluster-yaml.md)", Described,
        nullptr},
       {"routing.servers", v1::SEVERITY_FATAL, "The load balancer's servers match the nodes",
-       "the load balancer's servers, compared with the description and the nodes",
+       "the servers that agents report, compared with the description and the nodes",
        "A node missing from the backend gets no traffic. Requests to a server with no node behind it fail.",
        "give the backend one server for each node, named as in load_balancers[].servers; a driver's "
        "'status' must list all of them",
@@ -190,14 +190,14 @@ std::vector<Check> RoutingChecks() {
        "addresses",
        "Draining would affect the wrong node, so rollouts and drills are refused.", kConfig, Addresses, nullptr},
       {"routing.up", v1::SEVERITY_FATAL, "Every server is up",
-       "each server's status and last health check, compared with where instances run; a spare node's server may be "
-       "down",
+       "each server's status and any reported health check, compared with where instances run; a spare node's server "
+       "may be down",
        "The load balancer sends no requests to a server that it considers down.",
        "run 'jettyfleet route show CLUSTER' and 'jettyfleet check CLUSTER --only resource.instances', then "
        "'jettyfleet check CLUSTER --only http'",
        Up, nullptr},
       {"routing.left-out", v1::SEVERITY_WARNING, "No server is drained or has a reduced weight",
-       "the load balancer's administrative states and weights, and jettyfleet's leases",
+       "the servers' administrative states, HAProxy's weights, and jettyfleet's leases",
        "A server left drained by mistake goes unnoticed until the others cannot carry the load.",
        "if a lease holds the server, run the command shown beside it. To undo changes made outside "
        "jettyfleet, run 'jettyfleet route apply CLUSTER --take-over --why TEXT'; a check port's socket must also be "

@@ -257,9 +257,9 @@ TEST_F(SchedulerTest, PatchNightsOfOneNodeReachEveryNodeInTurn) {
   schedule.set_nodes(v1::ScheduleDescription::NODES_LONGEST_AGO);
   scheduler_->Describe(description_, now_);
   std::vector<std::string> patched;
-  for (const v1::OperationState end : {v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_ABORTED,
-                                       v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_PASSED,
-                                       v1::OPERATION_STATE_PASSED}) {
+  for (const v1::OperationState end :
+       {v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_ABORTED, v1::OPERATION_STATE_PASSED, v1::OPERATION_STATE_PASSED,
+        v1::OPERATION_STATE_PASSED}) {
     now_ += absl::Hours(24);
     const absl::StatusOr<v1::DrillSpec> night = scheduler_->RunNow("", "operator ada: now", around_, now_);
     ASSERT_TRUE(night.ok()) << night.status();
