@@ -169,23 +169,15 @@ def test_what_stops_an_instance_needs_to_be_allowed_and_is_drained_first(lab):
 
 
 def test_full_an_instance_that_has_recovered_from_a_failure_is_drained_first_too(lab):
-    node = lab.other_than_dc()
-    lab.harms(harm.CUT)
-    lab.must(node, "systemctl", "kill", "--signal=KILL", "jetty9")
-    lab.wait_until("Pacemaker to record the crash", lambda: "failed action" in lab.jettyfleet("status").out, 90)
-    lab.wait_until("the node to serve again", lambda: lab.serving() == lab.nodes, 90)
-    idle(lab)
-    others = ", ".join(other for other in lab.nodes if other != node)
-    lab.write("ops-01", "/root/two.yaml", lab.must("ops-01", "cat", YAML)
-              .replace("clone: {node_max: 1}", f"clone: {{node_max: 1}}\n    nodes: [{others}]")
-              .replace("min_serving: 2", "min_serving: 1"))
-    before = _processes(lab)
-    refused = lab.jettyfleet("apply", "-f", "/root/two.yaml")
-    check(refused.code == 4 and "--allow-disruption" in refused.err, str(refused))
-    check(_processes(lab) == before, "a refused apply stopped something")
-    allowed = lab.jettyfleet("apply", "-f", "/root/two.yaml", "--allow-disruption", "--why", "lab test")
-    check(allowed.code == 0 and f"drain {node}" in allowed.out, str(allowed))
-    _mends(lab)
+    # Pacemaker chooses the instance that stops, so each of them gets a failure on record.
+    lab.harms(len(lab.nodes) * harm.CUT)
+    for node in lab.nodes:
+        lab.must(node, "systemctl", "kill", "--signal=KILL", "jetty9")
+        lab.wait_until("Pacemaker to record the crash", lambda node=node: "value=0" not in lab.must(
+            node, "crm_failcount", "--query", "--resource", "jetty", "--node", node), 90)
+        lab.wait_until("the node to serve again", lambda: lab.serving() == lab.nodes, 90)
+        idle(lab)
+    test_what_stops_an_instance_needs_to_be_allowed_and_is_drained_first(lab)
 
 
 def test_an_existing_cluster_is_adopted(lab):
