@@ -414,7 +414,7 @@ class CommandLine {
     AddAboutCluster(evidence, "list", "List the diagnostics saved on the nodes", RunEvidenceList, kOnlyCluster);
     CLI::App* const shown = Add(evidence, "show", "Print one set of diagnostics", RunEvidenceShow);
     shown->add_option("id", given_.id, "The id shown by 'evidence list'")->required();
-    shown->add_option("--cluster", given_.cluster, "The cluster, unless you administer all");
+    shown->add_option("--cluster", given_.cluster, "The cluster; optional if you administer all");
     CLI::App& access = AddFamily(app_, "access", "Show who may do what");
     CLI::App* const test = Add(access, "test", "Show what an operator may do on each cluster", RunAccessTest);
     test->add_option("name", given_.name, "The name in the user's certificate (default: your own)");
@@ -597,7 +597,7 @@ class CommandLine {
     add("history", "Show the results of recent scheduled drills, and why any were missed", RunScheduleHistory,
         kOnlyCluster);
     CLI::App* const pause = add("pause", "Pause scheduled drills", RunSchedulePause,
-                                "Only this cluster (default: all; with --schedule, the only one)");
+                                "Only this cluster (default: all; --schedule needs it if there are several)");
     pause->add_option("--until", given_.until,
                       "End of the pause: a date, a time ('2027-01-07 08:00') or a duration (36h) (default: until "
                       "schedule resume)");

@@ -332,8 +332,8 @@ void AddHowToRollOut(CLI::App& command, v1::DrillSpec* spec) {
   AddDurationOption(
       command, "--start-deadline",
       "How long an application whose unit is active may give no answer, or its own 503, after its change, as when "
-      "migrating a database; by default the rollout then pauses and leaves it running (default 10m; with only "
-      "--step-deadline, that applies and the rollout fails)",
+      "migrating a database; by default the rollout then pauses and leaves it running (default 10m; if you give "
+      "only --step-deadline, the rollout fails after that time)",
       [spec](absl::Duration value) { *spec->mutable_start_deadline() = ToProto(value); });
   const Choices<v1::OnFailure> ways = {
       {"pause", v1::ON_FAILURE_PAUSE}, {"rollback", v1::ON_FAILURE_ROLLBACK}, {"stop", v1::ON_FAILURE_STOP}};

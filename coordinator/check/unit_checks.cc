@@ -189,7 +189,7 @@ std::vector<Check> UnitChecks() {
        nullptr, Identical},
       {"unit.reloaded", v1::SEVERITY_WARNING, "systemd has loaded the current unit files",
        "the unit's NeedDaemonReload property",
-       "Until it reloads them, systemd starts the unit with the old settings.",
+       "Until it reloads the files, systemd starts the unit with the old settings.",
        "run 'systemctl daemon-reload'", nullptr, Reloaded},
       {"unit.enabled-at-boot", v1::SEVERITY_WARNING, "The unit is not started at boot",
        "the unit's UnitFileState property",

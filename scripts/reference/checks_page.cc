@@ -47,10 +47,10 @@ JSON they appear as passed, with `notApplicable` set.
 |---|---|
 | `identity.jetty` | always; `identity.archives` compares the jars or WARs instead |
 | `identity.configuration` | if the application has no environment file, no Tomcat `conf` directory, and nothing under `identity.configuration` |
-| `paths.proven` | if it runs on every node, the unit and `paths` name no writable directory, and Tomcat's `logs` and `work` are absent |
+| `paths.proven` | if the application runs on every node, the unit and `paths` name no writable directory, and Tomcat's `logs` and `work` are absent |
 | `sessions.mode`, `.worker-names`, `.stale-copies`, `.flushed`, `.file-store`, `.second-level` | always; `sessions.affinity` measures whether clients keep their sessions |
 | `sessions.login-loop` | if `sessions.store` is `jdbc` or `other`, without affinity |
-| `sessions.store-reachable` | if `sessions` exists, but specifies neither `jdbc`, `other` nor `store_address` |
+| `sessions.store-reachable` | if `sessions` exists, without `store_address`, and `store` is neither `jdbc` nor `other` |
 
 If a node's kind of server is unknown, for example because its agent is too old, these checks report unknown for
 what they cannot read.
