@@ -99,4 +99,4 @@ def test_our_own_program_for_votes_agrees_with_corosyncs(lab):
     ours = lab.must(node, "jettyfleet-votes", lab.must(node, "crm_node", "--cluster-id").strip())
     theirs = [" ".join(line.split()) for line in lab.must(node, "corosync-quorumtool", "-s").splitlines()]
     lines = ours.splitlines()
-    check(len(lines) == 5 and all(line in theirs for line in lines), f"{lines} are not all in {theirs}")
+    check(len(lines) == 6 and all(line in theirs for line in lines), f"{lines} are not all in {theirs}")
