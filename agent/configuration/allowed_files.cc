@@ -8,6 +8,7 @@
 #include <system_error>
 #include <utility>
 
+#include "absl/status/statusor.h"
 #include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
@@ -18,6 +19,7 @@
 #include "agent/guarded/guarded_path.h"
 #include "agent/inspect/jetty/jetty_facts.h"
 #include "agent/inspect/unit/environment_file.h"
+#include "common/file.h"
 
 namespace jettyfleet {
 namespace {
@@ -99,6 +101,14 @@ std::set<std::string> EnvironmentFilesOf(const UnitState& unit) {
     for (const std::string& path : ScriptDefaults(script)) files.insert(Resolved(path));
   }
   return files;
+}
+
+// A configuration that was made from the node's own base has such a program too, so only other content counts.
+bool ChangesRootProgram(const UnitState& unit, const std::string& path, const std::string& content) {
+  const auto is_this_file = [&path](const std::string& program) { return Resolved(program) == path; };
+  if (std::ranges::none_of(unit.root_programs, is_this_file)) return false;
+  const absl::StatusOr<std::string> present = ReadSmallFile(path, content.size());
+  return !present.ok() || *present != content;
 }
 
 // The folder in which an administrator puts drop-ins of a unit (without ".service").
@@ -187,6 +197,9 @@ absl::Status CheckAllowed(const UnitState& unit, const std::string& target, cons
   }
   for (const v1::ConfigurationFile& file : set.files()) {
     const std::string path = Resolved(absl::StrCat(folder, "/", file.path()));
+    if (!set.verbatim() && ChangesRootProgram(unit, path, file.content())) {
+      return NotAllowed(absl::StrCat(unit.unit, " runs ", path, " as root, so a rollout may not change it", allow));
+    }
     if (environment.contains(path)) {
       if (set.verbatim()) continue;
       if (absl::Status variables = CheckEnvironmentFile(path, file.content()); !variables.ok()) return variables;

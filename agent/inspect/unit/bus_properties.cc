@@ -16,7 +16,8 @@ namespace {
 
 // systemd's ExecStart, ExecStartPre, ...: path, argv, whether failure is ignored, and when it last ran.
 constexpr char kCommandList[] = "a(sasbttttuii)";
-constexpr char kCommand[] = "sasbttttuii";
+// ExecStartEx, ExecStartPreEx and so on have a list of flags in place of the truth value.
+constexpr char kFlaggedCommandList[] = "a(sasasttttuii)";
 constexpr char kAfterTruth[] = "ttttuii";
 constexpr char kFileList[] = "a(sb)";
 
@@ -57,21 +58,37 @@ int ReadFiles(sd_bus_message* message, Items* items) {
   return result < 0 ? result : sd_bus_message_exit_container(message);
 }
 
-int ReadCommand(sd_bus_message* message, UnitCommand* command) {
-  const char* path = nullptr;
+int ReadMayFail(sd_bus_message* message, UnitCommand* command) {
   int ignored = 0;
-  int result = sd_bus_message_read(message, "s", &path);
-  if (result >= 0) result = ReadStrings(message, &command->argv);
-  if (result >= 0) result = sd_bus_message_read(message, "b", &ignored);
+  const int result = sd_bus_message_read(message, "b", &ignored);
   command->may_fail = ignored != 0;
+  return result;
+}
+
+int ReadFlags(sd_bus_message* message, UnitCommand* command) {
+  Items flags;
+  const int result = ReadStrings(message, &flags);
+  command->may_fail = absl::c_linear_search(flags, "ignore-failure");
+  command->runs_as_root = absl::c_linear_search(flags, "privileged") || absl::c_linear_search(flags, "no-setuid");
+  return result;
+}
+
+int ReadCommand(sd_bus_message* message, bool has_flags, UnitCommand* command) {
+  const char* path = nullptr;
+  int result = sd_bus_message_read(message, "s", &path);
+  if (result < 0) return result;
+  command->program = path;
+  result = ReadStrings(message, &command->argv);
+  if (result >= 0) result = has_flags ? ReadFlags(message, command) : ReadMayFail(message, command);
   return result < 0 ? result : sd_bus_message_skip(message, kAfterTruth);
 }
 
-int ReadCommands(sd_bus_message* message, std::vector<UnitCommand>* commands) {
-  int result = sd_bus_message_enter_container(message, 'a', kCommandList + 1);
-  while (result >= 0 && (result = sd_bus_message_enter_container(message, 'r', kCommand)) > 0) {
+int ReadCommands(sd_bus_message* message, const std::string& type, std::vector<UnitCommand>* commands) {
+  const std::string fields = type.substr(2, type.size() - 3);
+  int result = sd_bus_message_enter_container(message, 'a', type.c_str() + 1);
+  while (result >= 0 && (result = sd_bus_message_enter_container(message, 'r', fields.c_str())) > 0) {
     UnitCommand command;
-    result = ReadCommand(message, &command);
+    result = ReadCommand(message, type == kFlaggedCommandList, &command);
     if (result >= 0) result = sd_bus_message_exit_container(message);
     commands->push_back(std::move(command));
   }
@@ -118,11 +135,12 @@ int ReadVariant(sd_bus_message* message, const std::string& name, BusTypes only,
     if (wanted->second != type) return -ENXIO;
   }
   const bool single = type == "s" || type == "b" || type == "u" || type == "i" || type == "t";
-  const bool is_list = type == "as" || type == "ay" || type == kFileList || type == kCommandList;
+  const bool has_commands = type == kCommandList || type == kFlaggedCommandList;
+  const bool is_list = type == "as" || type == "ay" || type == kFileList || has_commands;
   if (!single && !is_list) return sd_bus_message_skip(message, "v");
   if ((result = sd_bus_message_enter_container(message, 'v', type.c_str())) < 0) return result;
-  if (type == kCommandList) {
-    result = ReadCommands(message, &properties->commands[name]);
+  if (has_commands) {
+    result = ReadCommands(message, type, &properties->commands[name]);
   } else if (type == "ay") {
     result = ReadBytesAsHex(message, &properties->values[name]);
   } else {

@@ -76,6 +76,9 @@ UnitState ReadUnitOn(const OpenBus& open, const std::string& unit, absl::Duratio
 struct UnitCommand {
   std::vector<std::string> argv;
   bool may_fail = false;
+  std::string program = {};
+  // Only ExecStartEx and its like say this.
+  bool runs_as_root = false;
 };
 
 struct BusProperties {

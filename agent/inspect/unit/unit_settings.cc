@@ -119,6 +119,32 @@ std::vector<std::string> WritablePaths(const BusProperties& properties) {
   return paths;
 }
 
+// Returns the script that the command gives to an interpreter, or an empty string. Of a command line for a shell, that
+// is the first word.
+std::string InterpretedScript(const UnitCommand& command) {
+  absl::string_view name = command.program;
+  name.remove_prefix(name.rfind('/') + 1);
+  const bool is_interpreter =
+      name == "sh" || name == "bash" || name == "dash" || name == "perl" || absl::StartsWith(name, "python");
+  for (std::size_t index = 1; is_interpreter && index < command.argv.size(); ++index) {
+    const std::string& argument = command.argv[index];
+    if (!absl::StartsWith(argument, "-")) return argument.substr(0, argument.find_first_of(" \t;"));
+  }
+  return "";
+}
+
+std::vector<std::string> RootPrograms(const BusProperties& properties) {
+  std::vector<std::string> paths;
+  for (const auto& [name, commands] : properties.commands) {
+    for (const UnitCommand& command : commands) {
+      if (!command.runs_as_root) continue;
+      AddPath(command.program, &paths);
+      AddPath(InterpretedScript(command), &paths);
+    }
+  }
+  return paths;
+}
+
 std::set<std::string> Starters(const BusProperties& properties) {
   std::set<std::string> units;
   for (const char* const name : kStarters) {
@@ -158,6 +184,7 @@ void SetFromProperties(const BusProperties& properties, UnitState* state) {
   if (const auto reload = properties.commands.find("ExecReload"); reload != properties.commands.end()) {
     for (const UnitCommand& command : reload->second) state->exec_reload.push_back(command.argv);
   }
+  state->root_programs = RootPrograms(properties);
   state->writable_paths = WritablePaths(properties);
 }
 

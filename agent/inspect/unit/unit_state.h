@@ -30,6 +30,8 @@ struct UnitState {
   std::vector<std::string> exec_start;
   // This has the argv of each ExecReload, with variables as they are written.
   std::vector<std::vector<std::string>> exec_reload;
+  // These are the programs and scripts that systemd runs as root for the unit, by the prefixes "+" and "!".
+  std::vector<std::string> root_programs;
   // Absolute, each once: ReadWritePaths, StateDirectory, LogsDirectory, CacheDirectory. Not the working directory,
   // which is one only where the unit's user may write there; InspectPaths finds out.
   std::vector<std::string> writable_paths;

@@ -4,7 +4,12 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include <filesystem>
+#include <fstream>
 #include <string>
+#include <vector>
+
+#include "tests/testing/files/temporary_directory.h"
 
 namespace jettyfleet {
 namespace {
@@ -63,6 +68,30 @@ TEST(AllowedFilesTest, WithoutABaseTheWorkingDirectoryCounts) {
     unit.working_directory = directory;
     EXPECT_EQ(CheckAllowed(unit, "/opt/wiremock/mappings", set, {}).ok(), directory == "/opt/wiremock") << directory;
   }
+}
+
+TEST(AllowedFilesTest, AProgramThatRootRunsKeepsItsContent) {
+  const TemporaryDirectory base;
+  std::ofstream(base / "prepare.sh") << "true\n";
+  std::filesystem::create_symlink(base / "prepare.sh", base / "link");
+  UnitState unit;
+  unit.unit = "jetty9.service";
+  unit.user = "jetty";
+  unit.environment["JETTY_BASE"] = base.path();
+  unit.root_programs = {base / "link", base / "optional.sh"};
+  const auto refusal = [&](const std::string& path, const std::string& content,
+                           const std::vector<std::string>& below = {}) {
+    v1::ConfigurationSet set;
+    set.add_files()->set_path(path);
+    set.mutable_files(0)->set_content(content);
+    return std::string(CheckAllowed(unit, base.path(), set, below).message());
+  };
+  EXPECT_EQ(refusal("prepare.sh", "true\n"), "");
+  EXPECT_EQ(refusal("other.sh", "id\n"), "");
+  EXPECT_THAT(refusal("prepare.sh", "true"), HasSubstr("prepare.sh as root"));
+  EXPECT_THAT(refusal("prepare.sh", "true\nid\n"), HasSubstr("configuration-below"));
+  EXPECT_THAT(refusal("optional.sh", "id\n"), HasSubstr("optional.sh as root"));
+  EXPECT_EQ(refusal("prepare.sh", "id\n", {base.path()}), "");
 }
 
 TEST(AllowedFilesTest, OnlyAUnitsOwnPlacesAndWhatTheNodeAllows) {

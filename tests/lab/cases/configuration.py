@@ -64,6 +64,23 @@ def test_what_jetty_would_not_start_with_is_refused(lab):
         check(_configurations(lab) == before, f"{why}: something was changed")
 
 
+def test_full_a_script_that_root_runs_is_not_changed(lab):
+    places = lab.settings.places
+    script = f"{places.jetty_settings}/prepare.sh"
+    drop_in = f"/etc/systemd/system/{places.jetty_unit}.service.d/prepare.conf"
+    node = lab.other_than_dc()
+    archive = pushed_with(lab, write("prepare.sh", "id"))
+    try:
+        lab.write(node, script, "true\n")
+        lab.must(node, "sh", "-c", write(drop_in, f"[Service]\nExecStartPre=+/bin/sh {script}\n"))
+        lab.must(node, "systemctl", "daemon-reload")
+        refused = lab.jettyfleet("rollout", "start", "--archive", archive, "--why", "lab test", timeout=300)
+        check(refused.code == 4 and f"runs {script} as root" in refused.out, str(refused))
+        check(lab.must(node, "cat", script).strip() == "true", "the script was changed")
+    finally:
+        lab.must(node, "sh", "-c", f"rm -f {drop_in} {script}; systemctl daemon-reload")
+
+
 def test_full_a_shared_directory_gets_no_configuration(lab):
     places = lab.settings.places
     archive = pushed_with(lab, f"echo '# changed' >> {places.jetty_unit}", "options")

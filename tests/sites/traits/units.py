@@ -70,6 +70,13 @@ def waits_for_a_file(site: Site) -> None:
     site.jetty.service.append("ExecStartPre=/bin/sh -c 'sleep 4; test -d /srv'")
 
 
+@trait(not_with={"init-script": "an init script has no unit of its own to say it in"})
+def root_prepares_the_start(site: Site) -> None:
+    """Before Jetty starts, root runs a script that lies in Jetty's base."""
+    site.jetty.after_chown.append("echo 'test -d /srv' > prepare.sh")
+    site.jetty.service.append(f"ExecStartPre=+/bin/sh {site.jetty.base}/prepare.sh")
+
+
 @trait()
 def reported_at_once(site: Site) -> None:
     """People want Pacemaker to be told of a failed unit at once (recover: at-once)."""

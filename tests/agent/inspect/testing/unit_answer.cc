@@ -37,6 +37,20 @@ int AppendCommands(sd_bus_message* reply, const std::vector<std::vector<std::str
   return result < 0 ? result : sd_bus_message_close_container(reply);
 }
 
+int AppendFlaggedCommands(sd_bus_message* reply, const std::vector<FlaggedCommand>& commands) {
+  int result = sd_bus_message_open_container(reply, 'a', "(sasasttttuii)");
+  for (const FlaggedCommand& command : commands) {
+    const uint64_t never = 0;
+    if (result >= 0) result = sd_bus_message_open_container(reply, 'r', "sasasttttuii");
+    if (result >= 0) result = sd_bus_message_append(reply, "s", command.argv.front().c_str());
+    if (result >= 0) result = AppendStrings(reply, command.argv);
+    if (result >= 0) result = AppendStrings(reply, command.flags);
+    if (result >= 0) result = sd_bus_message_append(reply, "ttttuii", never, never, never, never, 0u, 0, 0);
+    if (result >= 0) result = sd_bus_message_close_container(reply);
+  }
+  return result < 0 ? result : sd_bus_message_close_container(reply);
+}
+
 int AppendFiles(sd_bus_message* reply, const std::vector<std::pair<std::string, bool>>& files) {
   int result = sd_bus_message_open_container(reply, 'a', "(sb)");
   for (const auto& [path, may_be_missing] : files) {
@@ -69,6 +83,10 @@ int UnitAnswer::AppendTo(sd_bus_message* reply) const {
   for (const auto& [name, list] : commands) {
     if (result >= 0) result = OpenProperty(reply, name, "a(sasbttttuii)");
     if (result >= 0) result = CloseProperty(reply, AppendCommands(reply, list));
+  }
+  for (const auto& [name, list] : flagged_commands) {
+    if (result >= 0) result = OpenProperty(reply, name, "a(sasasttttuii)");
+    if (result >= 0) result = CloseProperty(reply, AppendFlaggedCommands(reply, list));
   }
   if (result >= 0) result = OpenProperty(reply, "EnvironmentFiles", "a(sb)");
   if (result >= 0) result = CloseProperty(reply, AppendFiles(reply, environment_files));

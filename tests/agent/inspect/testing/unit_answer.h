@@ -12,6 +12,11 @@
 
 namespace jettyfleet {
 
+struct FlaggedCommand {
+  std::vector<std::string> argv;
+  std::vector<std::string> flags;
+};
+
 struct UnitAnswer {
   std::map<std::string, std::string> texts;
   std::map<std::string, bool> truths;
@@ -19,6 +24,8 @@ struct UnitAnswer {
   std::map<std::string, std::vector<std::string>> lists;
   std::vector<std::pair<std::string, bool>> environment_files;  // may be missing
   std::map<std::string, std::vector<std::vector<std::string>>> commands;
+  // These are ExecStartEx and its like.
+  std::map<std::string, std::vector<FlaggedCommand>> flagged_commands;
   uint32_t main_pid = 0;
 
   // Negative errno: the test is wrong.

@@ -77,6 +77,16 @@ TEST_F(UnitReaderTest, ReadsEveryTypeOfProperty) {
   EXPECT_THAT(systemd_.Calls(), ElementsAre("GetAll jetty9.service"));
 }
 
+TEST_F(UnitReaderTest, FindsTheProgramsThatRootRuns) {
+  UnitAnswer& unit = units_["jetty9.service"];
+  unit.flagged_commands["ExecStartPreEx"] = {{{"/opt/base/prepare", "/opt/base/etc/data"}, {"privileged"}},
+                                             {{"/opt/base/as-jetty"}, {"ignore-failure"}},
+                                             {{"/bin/bash", "-ec", "/opt/base/keys.sh /opt/base/key"}, {"no-setuid"}}};
+  unit.flagged_commands["ExecStopPostEx"] = {{{"python3", "/opt/base/upload.py"}, {"ignore-failure", "privileged"}}};
+  EXPECT_THAT(Read("jetty9").root_programs,
+              ElementsAre("/opt/base/prepare", "/bin/bash", "/opt/base/keys.sh", "/opt/base/upload.py"));
+}
+
 TEST_F(UnitReaderTest, DigestsItsFiles) {
   UnitAnswer& unit = units_["jetty9.service"];
   unit.texts["FragmentPath"] = Write("jetty9.service", "abc");
