@@ -52,11 +52,28 @@ bool IsOf(absl::string_view line, const std::string& serial) {
   return named.ok() && *named == serial;
 }
 
-bool Lists(absl::string_view text, const std::string& serial) {
+// A line's comment has this if the certificate itself was revoked, as for a lost laptop, and not only its holder.
+constexpr char kBySerial[] = "by serial ";
+
+// Returns true if the list has a line about `serial` that contains `remark`.
+bool Lists(absl::string_view text, const std::string& serial, absl::string_view remark = "") {
   for (const absl::string_view line : absl::StrSplit(text, '\n')) {
-    if (IsOf(line, serial)) return true;
+    if (IsOf(line, serial) && absl::StrContains(line, remark)) return true;
   }
   return false;
+}
+
+absl::Status AddToList(const std::string& directory, const std::string& serial, absl::string_view remark,
+                       absl::Time now) {
+  const absl::StatusOr<std::string> normal = NormaliseSerial(serial);
+  if (!normal.ok()) return normal.status();
+  const std::string path = ListIn(directory);
+  const absl::StatusOr<std::string> text = ReadSmallFile(path, kMostListBytes);
+  if (!text.ok()) return text.status();
+  if (Lists(*text, *normal, remark)) return absl::OkStatus();
+  const char* const gap = text->empty() || absl::EndsWith(*text, "\n") ? "" : "\n";
+  return AppendToFile(path, absl::StrCat(gap, *normal, "  # denied ", remark, "at ",
+                                         absl::FormatTime(kTime, now, absl::UTCTimeZone()), "\n"));
 }
 
 // The coordinator, which is another user, reads it while it is replaced.
@@ -136,15 +153,7 @@ absl::StatusOr<std::vector<IssuedCertificate>> ReadIssued(const std::string& dir
 }
 
 absl::Status DenySerial(const std::string& directory, const std::string& serial, absl::Time now) {
-  const absl::StatusOr<std::string> normal = NormaliseSerial(serial);
-  if (!normal.ok()) return normal.status();
-  const std::string path = ListIn(directory);
-  const absl::StatusOr<std::string> text = ReadSmallFile(path, kMostListBytes);
-  if (!text.ok()) return text.status();
-  if (Lists(*text, *normal)) return absl::OkStatus();
-  const char* const gap = text->empty() || absl::EndsWith(*text, "\n") ? "" : "\n";
-  return AppendToFile(path, absl::StrCat(gap, *normal, "  # denied at ",
-                                         absl::FormatTime("%Y-%m-%dT%H:%M:%SZ", now, absl::UTCTimeZone()), "\n"));
+  return AddToList(directory, serial, kBySerial, now);
 }
 
 absl::StatusOr<std::vector<IssuedCertificate>> DenyName(const std::string& directory, const std::string& name,
@@ -154,7 +163,7 @@ absl::StatusOr<std::vector<IssuedCertificate>> DenyName(const std::string& direc
   std::vector<IssuedCertificate> denied;
   for (const IssuedCertificate& certificate : *issued) {
     if (certificate.identity.name != name || certificate.not_after <= now) continue;
-    if (absl::Status added = DenySerial(directory, certificate.serial, now); !added.ok()) return added;
+    if (absl::Status added = AddToList(directory, certificate.serial, "", now); !added.ok()) return added;
     denied.push_back(certificate);
   }
   if (!denied.empty()) return denied;
@@ -178,13 +187,25 @@ absl::Status AllowSerial(const std::string& directory, const std::string& serial
 absl::StatusOr<std::vector<IssuedCertificate>> AllowName(const std::string& directory, const std::string& name) {
   const absl::StatusOr<std::vector<IssuedCertificate>> issued = ReadIssued(directory);
   if (!issued.ok()) return issued.status();
+  const absl::StatusOr<std::string> list = ReadSmallFile(ListIn(directory), kMostListBytes);
+  if (!list.ok()) return list.status();
   std::vector<IssuedCertificate> allowed;
+  std::vector<std::string> still_revoked;
   for (const IssuedCertificate& certificate : *issued) {
     if (certificate.identity.name != name) continue;
+    if (Lists(*list, certificate.serial, kBySerial)) {
+      still_revoked.push_back(certificate.serial);
+      continue;
+    }
     if (absl::Status taken = AllowSerial(directory, certificate.serial); !taken.ok()) return taken;
     allowed.push_back(certificate);
   }
   if (!allowed.empty()) return allowed;
+  if (!still_revoked.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("every certificate of that name was revoked by its serial number (",
+                     absl::StrJoin(still_revoked, ", "), "); issue a new one, or allow one with --serial"));
+  }
   return absl::NotFoundError(
       absl::StrCat(directory, "/issued has no certificate of that name; `jettyfleet pki list` shows all certificates"));
 }

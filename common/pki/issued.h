@@ -40,7 +40,7 @@ std::map<std::string, IssuedCertificate> NewestByIdentity(const std::vector<Issu
 
 // An authority's own list of whom it has denied: DIR/denied, as common/tls/deny_list reads it.
 
-// Appends to the list; a serial that is there already is not added again. InvalidArgument: not a serial.
+// Appends to the list, so that only AllowSerial undoes it. A repetition adds nothing. InvalidArgument: not a serial.
 absl::Status DenySerial(const std::string& directory, const std::string& serial, absl::Time now);
 
 // Every certificate of that name that is still valid, by the authority's record. NotFound: it has none.
@@ -51,7 +51,7 @@ absl::StatusOr<std::vector<IssuedCertificate>> DenyName(const std::string& direc
 absl::Status AllowSerial(const std::string& directory, const std::string& serial);
 
 // Every certificate of that name that the authority's record has; on the list or not, since a coordinator may not have
-// heard of the last change. NotFound: it has none.
+// heard of the last change. Those that DenySerial has revoked are left out. It is an error if none remains.
 absl::StatusOr<std::vector<IssuedCertificate>> AllowName(const std::string& directory, const std::string& name);
 
 }  // namespace jettyfleet

@@ -133,6 +133,32 @@ TEST_F(DirectoryTest, ADenialIsTakenBackAndTheRestOfTheListStays) {
   EXPECT_EQ(AllowName(pki_, "ann").status().code(), absl::StatusCode::kNotFound);
 }
 
+TEST_F(DirectoryTest, ALostCertificateStaysRevokedWhenItsHolderIsAllowedAgain) {
+  for (const bool is_lost_first : {true, false}) {
+    const std::string pki = root_ + (is_lost_first ? "/first" : "/second");
+    ASSERT_TRUE(InitPki(pki, "lab", kAuthorityDays, now_).ok());
+    for (const char* const folder : {"-lost", "-kept"}) {
+      ASSERT_TRUE(IssueTo(pki, {"", Role::kViewer, "", "bob"}, {}, pki + folder, now_).ok());
+    }
+    const std::string lost = ReadIssued(pki)->front().serial;
+    const std::string kept = ReadIssued(pki)->back().serial;
+    ASSERT_TRUE(!is_lost_first || DenySerial(pki, lost, now_).ok());
+    ASSERT_TRUE(DenyName(pki, "bob", now_).ok());
+    ASSERT_TRUE(is_lost_first || DenySerial(pki, lost, now_).ok());
+
+    const auto allowed = AllowName(pki, "bob");
+    ASSERT_TRUE(allowed.ok()) << allowed.status();
+    ASSERT_EQ(allowed->size(), 1u);
+    EXPECT_EQ(allowed->front().serial, kept);
+    EXPECT_EQ(*ReadDenyList(pki + "/denied"), Serials({lost}));
+
+    ASSERT_TRUE(DenySerial(pki, kept, now_).ok());
+    EXPECT_EQ(AllowName(pki, "bob").status().code(), absl::StatusCode::kFailedPrecondition);
+    ASSERT_TRUE(AllowSerial(pki, lost).ok());
+    EXPECT_EQ(*ReadDenyList(pki + "/denied"), Serials({kept}));
+  }
+}
+
 // As an editor leaves it.
 TEST_F(DirectoryTest, ARecordWithoutItsLastLinesEndIsGoneOnWith) {
   ASSERT_TRUE(InitPki(pki_, "lab", kAuthorityDays, now_).ok());
