@@ -86,12 +86,12 @@ std::string Complaint(const CommandOutput& ran) {
       if (is_empty || absl::StrContains(line, "warning")) continue;
       const bool tells = absl::StrContains(line, "ERROR") || absl::StrContains(line, "Error") ||
                          absl::StrContains(line, "Exception") || absl::StrContains(line, "Invalid");
-      if (tells) return OneLine(MaskValue(line));
+      if (tells) return OneLine(MaskNumbering().Apply(MaskValue(line)));
       if (first.empty()) first = std::string(line);
       last = std::string(line);
     }
   }
-  return OneLine(MaskValue(is_javas ? first : last));
+  return OneLine(MaskNumbering().Apply(MaskValue(is_javas ? first : last)));
 }
 
 absl::Status LayOut(const v1::ConfigurationSet& set, const std::vector<std::string>& gone, const std::string& folder) {

@@ -110,8 +110,12 @@ std::string DescribeTrace(const std::vector<LogLine>& lines, std::size_t first) 
   }
   std::size_t last = first;
   while (last + 1 < lines.size() && absl::StartsWith(lines[last + 1].text, kCausedBy)) ++last;
-  const auto shown = [&lines](std::size_t i) { return MaskValue(lines[i].text).substr(0, kMostLogLineBytes / 2); };
-  return last == first ? shown(first) : absl::StrCat(shown(first), "; ", shown(last));
+  MaskNumbering masks;
+  const auto shown = [&](std::size_t i) {
+    return masks.Apply(MaskValue(lines[i].text)).substr(0, kMostLogLineBytes / 2);
+  };
+  const std::string exception = shown(first);
+  return last == first ? exception : absl::StrCat(exception, "; ", shown(last));
 }
 
 }  // namespace
@@ -122,9 +126,10 @@ std::vector<std::string> ExplainingLogLines(absl::string_view log, const std::st
   for (std::size_t i = lines.size(); i > 0 && kept.size() < kMostLogLines; --i) kept.insert(i - 1);
   std::vector<std::string> result;
   result.reserve(kept.size());
+  MaskNumbering masks;
   for (const std::size_t i : kept) {
     // A Jetty that does not start often prints its settings, which may include passwords.
-    const std::string masked = MaskValue(absl::StripLeadingAsciiWhitespace(lines[i].text));
+    const std::string masked = masks.Apply(MaskValue(absl::StripLeadingAsciiWhitespace(lines[i].text)));
     result.push_back(masked.substr(0, kMostLogLineBytes));
   }
   return result;

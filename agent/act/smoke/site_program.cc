@@ -101,10 +101,11 @@ std::string WithoutSecret(absl::string_view line, const std::vector<std::string>
 void AddLastLines(absl::string_view output, const std::string& secret, v1::SmokeTestResult* result) {
   const std::vector<std::string> parts = PartsOfSecret(secret);
   const std::vector<absl::string_view> lines = absl::StrSplit(output, absl::ByAnyChar("\r\n"), absl::SkipWhitespace());
+  MaskNumbering masks;
   for (std::size_t i = lines.size() - std::min(lines.size(), kMaxOutputLines); i < lines.size(); ++i) {
     const std::string line =
         absl::StrReplaceAll(WithoutSecret(absl::StripTrailingAsciiWhitespace(lines[i]), parts), {{"\t", " "}});
-    result->add_output(MaskValue(line).substr(0, kMaxOutputLineBytes));
+    result->add_output(masks.Apply(MaskValue(line)).substr(0, kMaxOutputLineBytes));
   }
   MakeTextValid(result);
 }

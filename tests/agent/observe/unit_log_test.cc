@@ -36,6 +36,11 @@ TEST(UnitLogTest, KeepsTheExceptionAndItsLastCauseHoweverMuchFollows) {
   EXPECT_EQ(lines[9], "line 30");
 }
 
+TEST(UnitLogTest, AMaskShowsOnlyWhichSecretsAreEqual) {
+  EXPECT_THAT(ExplainingLogLines("-Da.password=one\n-Db.password=two\n-Dc.password=one\n", "app.service"),
+              ElementsAre("-Da.password=***0001", "-Db.password=***0002", "-Dc.password=***0001"));
+}
+
 TEST(UnitLogTest, MasksSecretsAndLeavesOutWhatSystemdSays) {
   const std::string systemd = "app.service: Failed with result 'exit-code'.";
   EXPECT_THAT(

@@ -304,6 +304,11 @@ TEST_F(SmokeRunTest, EncodedSecretsAndCookiesAreMasked) {
                                    testing::AllOf(HasSubstr("Set-Cookie"), Not(HasSubstr("node0abc")))));
 }
 
+TEST_F(SmokeRunTest, AMaskShowsOnlyWhichSecretsAreEqual) {
+  ProgramEnds(1, "token=one\ntoken=two\njettyfleet-test-result exit-code exited 1\n");
+  EXPECT_THAT(Verdict("program: 'login'").output(), testing::ElementsAre("token=***0001", "token=***0002"));
+}
+
 TEST_F(SmokeRunTest, LongTestsHoldUpNoOtherActionAndARepeatedOneRunsOnce) {
   runner_.held = true;
   for (const char* const id : {"a", "b", "c", "d", "a"}) Start(id, SmokeTestAction("program: 'login'"));
