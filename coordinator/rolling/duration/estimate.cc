@@ -41,9 +41,15 @@ Rounds RoundsPlanned(const v1::DrillSpec& spec, const Policy& policy, const Plan
   return {std::ssize(all), std::ssize(with_work)};
 }
 
-absl::Duration ScaleToPlan(const Operation& earlier, const Rounds& planned, absl::Duration planned_bake) {
+// The default bake time follows only the first and the last round.
+int64_t RoundsWithBakeTime(int64_t rounds, const v1::DrillSpec& spec) {
+  return spec.rollout().bake_may_end_early() ? std::min<int64_t>(rounds, 2) : rounds;
+}
+
+absl::Duration ScaleToPlan(const Operation& earlier, const Rounds& planned, const v1::DrillSpec& spec) {
   const Rounds done = RoundsDone(earlier);
-  absl::Duration total = planned_bake * planned.all;
+  const absl::Duration planned_bake = FromProto(spec.rollout().bake());
+  absl::Duration total = planned_bake * RoundsWithBakeTime(planned.all, spec);
   for (const auto& [step, took] : TimeByStep(earlier)) {
     switch (step) {
       case TimedStep::kPause:
@@ -59,7 +65,8 @@ absl::Duration ScaleToPlan(const Operation& earlier, const Rounds& planned, absl
         const absl::Duration earlier_bake = FromProto(earlier.spec.rollout().bake());
         // Without a bake time, only test requests are awaited, so the two kinds of extension are not comparable.
         if ((earlier_bake == absl::ZeroDuration()) != (planned_bake == absl::ZeroDuration())) break;
-        total += std::max(took / done.all - earlier_bake, absl::ZeroDuration()) * planned.with_work;
+        const absl::Duration extension = took / RoundsWithBakeTime(done.all, earlier.spec) - earlier_bake;
+        total += std::max(extension, absl::ZeroDuration()) * RoundsWithBakeTime(planned.with_work, spec);
         break;
       }
       default:
@@ -84,8 +91,7 @@ v1::DurationEstimate EstimateDuration(const v1::DrillSpec& spec, const PlannedVi
   std::vector<absl::Duration> times;
   times.reserve(earlier.size());
   for (const Operation& operation : earlier) {
-    times.push_back(
-        ScaleToPlan(operation, RoundsPlanned(spec, operation.policy, visits), FromProto(spec.rollout().bake())));
+    times.push_back(ScaleToPlan(operation, RoundsPlanned(spec, operation.policy, visits), spec));
   }
   absl::c_sort(times);
   estimate.set_operations(times.size());

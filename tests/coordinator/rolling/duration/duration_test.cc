@@ -118,6 +118,16 @@ TEST(EstimateTest, ScalesToThePlannedRoundsAndBakeTimeWithoutPauses) {
   EXPECT_EQ(FromProto(EstimateDuration(spec, Turns({1, 2, 2, 3}), {PausedRestart()}).likely()), Seconds(3 + 3 * 35));
 }
 
+TEST(EstimateTest, TheDefaultBakeTimeCountsOnlyForTheFirstAndTheLastNode) {
+  Operation run = Restart({Visit("a", 0, 0), Visit("b", 20, 0), Visit("c", 30, 0), Visit("d", 40, 0)}, /*bake=*/10);
+  run.spec.mutable_rollout()->set_bake_may_end_early(true);
+  EXPECT_EQ(FromProto(EstimateDuration(run.spec, Turns({1, 2, 3, 4}), {run}).likely()), run.ended_at - run.began_at);
+  EXPECT_EQ(FromProto(EstimateDuration(run.spec, Turns({1}), {run}).likely()), Seconds(1 + 10 + 10));
+  v1::DrillSpec every_node = run.spec;
+  every_node.mutable_rollout()->set_bake_may_end_early(false);
+  EXPECT_EQ(FromProto(EstimateDuration(every_node, Turns({1, 2, 3, 4}), {run}).likely()), Seconds(1 + 4 * 20));
+}
+
 TEST(EstimateTest, OneSlowRunOnlyWidensTheRange) {
   const std::vector<Operation> runs = {Restart({Visit("a", 0, 589)}), Restart({Visit("a", 0, 9)}),
                                        Restart({Visit("a", 0, 19)})};
