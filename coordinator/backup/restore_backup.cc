@@ -194,6 +194,10 @@ absl::Status RestoreArchives(const std::string& backup, const std::string& state
   const absl::StatusOr<CopiedArchives> archives = CopyArchives({backup, state_directory, *std::move(index)});
   if (!archives.ok()) return archives.status();
   out << "  archives: " << archives->versions << "\n";
+  if (!VersionOf(backup + "/archives").there) {
+    out << "  not restored: " << backup
+        << "/archives is missing; if the coordinator had archives, copy that folder too and repeat the command\n";
+  }
   for (const std::string& line : archives->missing) out << "  not restored: " << line << "\n";
   return absl::OkStatus();
 }

@@ -305,6 +305,23 @@ TEST_F(RestoreBackupTest, TwiceInOneSecondLosesNothing) {
   EXPECT_TRUE(Restore().ok());
 }
 
+TEST_F(RestoreBackupTest, AFullBackupThatWasCopiedWithoutItsArchivesIsReported) {
+  const std::string copy = directory_ / "copy";
+  std::filesystem::create_directories(copy);
+  CopyTo(*JournalIn(state_), copy + "/journal.db");
+  RestoreCommand command{copy, state_, [] { return absl::OkStatus(); }};
+  command.is_full = true;
+  const auto restore = [&] {
+    std::ostringstream out;
+    clock_.Advance(absl::Seconds(1));
+    EXPECT_EQ(RunRestoreCommand(command, clock_, out, out), 0) << out.str();
+    return out.str();
+  };
+  EXPECT_THAT(restore(), HasSubstr(copy + "/archives is missing"));
+  std::filesystem::create_directories(copy + "/archives/content");
+  EXPECT_THAT(restore(), Not(HasSubstr("not restored")));
+}
+
 TEST_F(RestoreBackupTest, TheCommand) {
   Backup();
   std::ostringstream out;
