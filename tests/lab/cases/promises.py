@@ -326,3 +326,14 @@ def test_the_runbook_ends_the_dropping_of_packets(lab):
         lease = re.search(r"/leases/(.*?)\.json:", record)[1]
         tables = _type(lab, node, _block(3, "nft delete").replace("LEASE", lease))
         check(lease in tables, f"the table is not listed: {tables}")
+
+
+def test_full_the_runbook_returns_a_node_that_is_out(lab):
+    node = lab.other_than_dc()
+    out = lab.jettyfleet("node", "out", node, "--for", "1h", "--why", "memory module")
+    check(out.code == 0, str(out))
+    _type(lab, node, _block(3, "pcs cluster start"))
+    lab.wait_until(f"{node} to serve", lambda: node in lab.serving(), 120)
+    lab.wait_until("status to be healthy", lambda: lab.jettyfleet("status", "--plugin").code == 0, 120)
+    check("memory module" not in lab.jettyfleet("status").out, "status still shows the node as out")
+    lab.wait_until("nothing of it to be left", lambda: not lab.leftovers(), 60)
