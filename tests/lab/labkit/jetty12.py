@@ -8,9 +8,11 @@ import pathlib
 
 from .shell import run
 
-PACKAGES = ["jetty12", "libjakarta-transaction-api-java", "libslf4j-java", "libtomcat10-java"]
+PACKAGES = ["jetty12", "libjakarta-transaction-api-java", "libslf4j2-java", "libtomcat10-java"]
 HOME = "/usr/share/jetty12"
 BASE = "opt/jetty-base"
+# Jetty logs nothing with the older SLF4J that the package links to.
+SLF4J = "/usr/share/java/slf4j2-api.jar"
 # start.jar has Jetty's utilities in its own class path, and they need slf4j beside them.
 UNIT = f"""\
 [Unit]
@@ -22,7 +24,7 @@ User=jetty
 Group=jetty
 EnvironmentFile=/etc/default/jetty
 ExecStart=/usr/bin/java $JAVA_OPTIONS -Djetty.home={HOME} -Djetty.base=/{BASE} \\
-    -cp /usr/share/java/slf4j-api.jar:{HOME}/start.jar org.eclipse.jetty.start.Main
+    -cp {SLF4J}:{HOME}/start.jar org.eclipse.jetty.start.Main
 SuccessExitStatus=143
 PrivateTmp=yes
 
@@ -32,7 +34,7 @@ WantedBy=multi-user.target
 FILES = {
     # What follows a module of an environment is a property of that environment.
     "start.d/site.ini": "jetty.http.port=8080\n--module=site-logging,http,site-jsp\n",
-    "modules/site-logging.mod": "[lib]\nlib/logging/slf4j-api.jar\n",
+    "modules/site-logging.mod": f"[lib]\n{SLF4J}\n",
     "modules/site-postgresql.mod": "[lib]\n/usr/share/java/postgresql.jar\n",
     "modules/site-jsp.mod": """\
 [description]
