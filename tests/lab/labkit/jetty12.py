@@ -12,7 +12,7 @@ PACKAGES = ["jetty12", "libjakarta-transaction-api-java", "libslf4j2-java", "lib
 HOME = "/usr/share/jetty12"
 BASE = "opt/jetty-base"
 # Jetty logs nothing with the older SLF4J that the package links to.
-SLF4J = "/usr/share/java/slf4j2-api.jar"
+SLF4J = "/usr/share/maven-repo/org/slf4j/slf4j-api/2.x/slf4j-api-2.x.jar"
 # start.jar has Jetty's utilities in its own class path, and they need slf4j beside them.
 UNIT = f"""\
 [Unit]
