@@ -13,7 +13,7 @@ HOME = "/usr/share/jetty12"
 BASE = "opt/jetty-base"
 # Jetty logs nothing with the older SLF4J that the package links to.
 SLF4J = "/usr/share/maven-repo/org/slf4j/slf4j-api/2.x/slf4j-api-2.x.jar"
-# start.jar has Jetty's utilities in its own class path, and they need slf4j beside them.
+# start.jar has Jetty's utilities in its own class path, and they need SLF4J and its provider beside them.
 UNIT = f"""\
 [Unit]
 Description=Jetty 12 of this site
@@ -24,7 +24,8 @@ User=jetty
 Group=jetty
 EnvironmentFile=/etc/default/jetty
 ExecStart=/usr/bin/java $JAVA_OPTIONS -Djetty.home={HOME} -Djetty.base=/{BASE} \\
-    -cp {SLF4J}:{HOME}/start.jar org.eclipse.jetty.start.Main
+    -cp {SLF4J}:/usr/share/java/jetty12-slf4j-impl.jar:{HOME}/start.jar \\
+    org.eclipse.jetty.start.Main
 SuccessExitStatus=143
 PrivateTmp=yes
 
