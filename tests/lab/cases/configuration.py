@@ -191,7 +191,7 @@ def test_full_an_archive_and_its_configuration_go_together_everywhere(lab):
     go_together(lab, *lab.nodes)
 
 
-def _stands_on(lab, node, archive):
+def stands_on(lab, node, archive):
     """Rolled out there alone; the content's digest."""
     done = lab.jettyfleet("rollout", "start", "--archive", archive, "--node", node, "--bake", "0s", "--why", "lab test",
                           timeout=300)
@@ -209,7 +209,7 @@ def test_full_a_power_cut_leaves_all_old_or_all_new(lab):
     draw = random.Random(seed)
     # Every file is another one.
     change = "for file in *.xml; do printf '<!-- {} -->' >> $file; done"
-    versions = [_stands_on(lab, node, pushed_with(lab, change.format(number))) for number in (1, 2)]
+    versions = [stands_on(lab, node, pushed_with(lab, change.format(number))) for number in (1, 2)]
     lab.harms((1 + (lab.rounds or 20)) * harm.STOP)  # nobody drains the node before its stops
     lab.must(node, "pcs", "cluster", "stop", timeout=180)
     lab.must(node, "systemctl", "stop", "jettyfleet-agent")

@@ -7,6 +7,7 @@ import signal
 import textwrap
 import zipfile
 
+import configuration
 from deploy import new_war
 from drill_steps import Steps, clean_again
 from follow import SERVER_STATES, Follower, States
@@ -337,3 +338,32 @@ def test_full_the_runbook_returns_a_node_that_is_out(lab):
     lab.wait_until("status to be healthy", lambda: lab.jettyfleet("status", "--plugin").code == 0, 120)
     check("memory module" not in lab.jettyfleet("status").out, "status still shows the node as out")
     lab.wait_until("nothing of it to be left", lambda: not lab.leftovers(), 60)
+
+
+def test_full_the_runbook_ends_an_interrupted_rollout(lab):
+    """The record of the switch is damaged, so nothing can complete it."""
+    node = lab.other_than_dc()
+    archives = [configuration.pushed_with(lab, f"printf '<!-- {number} -->' >> jetty.xml") for number in (1, 2)]
+    first = configuration.stands_on(lab, node, archives[0])
+    first_files = lab.must(node, "sh", "-c", configuration.DIGEST)
+    configuration.stands_on(lab, node, archives[1])
+    lab.harms(harm.STOP)
+    lab.must(node, "pcs", "cluster", "stop", timeout=180)
+    lab.must(node, "systemctl", "stop", "jettyfleet-agent")
+    try:
+        _type(lab, node, f"""
+            jettyfleet-stager switch --target={configuration.BASE} --sha256={first} --unit=jetty9 \\
+                --place-unit=jetty9 --place-node={node} --before-us={1 << 60} >/dev/null &
+            until [ -e /etc/systemd/system/jetty9.service.d/jettyfleet-settle.conf ]; do kill -0 $!; done
+            kill -KILL $!
+            truncate -s 10 {configuration.AGENT_STATE}/switch/jetty9.json
+            systemctl daemon-reload""")
+        blocked = lab.run(node, "systemctl", "start", "jetty9")
+        check(blocked.code != 0 and "dependency" in blocked.err, str(blocked))
+        _type(lab, node, _block(3, "jettyfleet-settle.conf").replace("UNIT", "jetty9"))
+    finally:
+        lab.must(node, "systemctl", "start", "jettyfleet-agent")
+        lab.must(node, "pcs", "cluster", "start", timeout=180)
+    lab.assert_whole(120)
+    configuration.stands_on(lab, node, archives[0])
+    check(lab.must(node, "sh", "-c", configuration.DIGEST) == first_files, "the next rollout left other files")
