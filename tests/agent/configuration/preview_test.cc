@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <filesystem>
+#include <fstream>
 #include <string>
 
 #include "tests/testing/files/temporary_directory.h"
@@ -79,6 +80,21 @@ TEST(PreviewTest, AUnitNeedsNoUserAndNoGroup) {
               absl::OkStatus());
   }
   EXPECT_TRUE(std::filesystem::exists(options.folders)) << "nothing was tried";
+}
+
+TEST(PreviewTest, ASecretInJavasComplaintIsMaskedWithANumber) {
+  const TemporaryDirectory directory;
+  const std::string java = directory / "java";
+  std::filesystem::create_directory(directory / "options");
+  UnitState unit;
+  unit.exec_start = {java, "-jar", "/usr/share/jetty9/start.jar", "jetty.home=/usr/share/jetty9", "jetty.base=/srv/x"};
+  const PreviewOptions options = {directory / "trials", "agent/archive/jettyfleet-stager"};
+  for (const char* const complaint : {"Error: bad option", "unknown option"}) {
+    std::ofstream(java) << "#!/bin/sh\necho " << complaint << " -Ddb.password=tiger\nexit 1\n";
+    std::filesystem::permissions(java, std::filesystem::perms::owner_all);
+    EXPECT_THAT(TryConfiguration(unit, directory / "options", With("jvm.ini", "-Xmx2g\n"), {}, options).message(),
+                HasSubstr("-Ddb.password=***0001"));
+  }
 }
 
 TEST(PreviewTest, BrokenXmlIsNamedWithItsLine) {
