@@ -516,9 +516,9 @@ def test_full_checks_of_sessions(lab):
     jdbc = "--module=session-store-jdbc\ndb-connection-type=driver\n" \
            "jetty.session.jdbc.driverUrl=jdbc:postgresql://ops-01:7411/sessions\n"
     _fires(lab, {"sessions.mode": "store file"}, configure("--module=session-store-file\n", NODE), unconfigure(NODE), [NODE])
-    no_sessions = ("    sessions: {affinity: cookie, cookie: JFSRV, store: memory, cache_null: false}\n", "")
-    _fires(lab, {"sessions.declared": "has no 'sessions'"}, _describe(lab, no_sessions), _described(lab))
-    describe = _describe(lab, (no_sessions[0], "    sessions: {affinity: none, store: jdbc, cache_null: true}\n"))
+    sessions = "    sessions: {affinity: cookie, cookie: JFSRV, store: memory, cache_null: false}\n"
+    _fires(lab, {"sessions.declared": "has no 'sessions'"}, _describe(lab, (sessions, "")), _described(lab))
+    describe = _describe(lab, (sessions, "    sessions: {affinity: none, store: jdbc, cache_null: true}\n"))
     _fires(lab, {"sessions.login-loop": "logins are lost"}, describe, _described(lab))
     try:
         describe()
