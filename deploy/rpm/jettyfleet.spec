@@ -96,6 +96,8 @@ fi
 if [ -d /run/systemd/system ]; then systemctl daemon-reload || :; fi
 # It has left: there is nothing in it that another installation could use.
 if [ $1 -eq 0 ]; then rm -rf /var/lib/jettyfleet-agent /var/lib/jettyfleet-check; fi
+# systemd removes a check port's own folder in /run, but not the one above it.
+if [ $1 -eq 0 ]; then rmdir /run/jettyfleet-check 2>/dev/null || :; fi
 
 %post coordinator
 systemd-sysusers jettyfleet-coordinator.conf || :

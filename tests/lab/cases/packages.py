@@ -71,6 +71,10 @@ def _remove_all(lab):
     _refused(lab, lab.dc(), f"jettyfleet abort {drill}")
     check(lab.wait_for_end(drill)["state"] == "OPERATION_STATE_PASSED", "the drill did not pass")
     _mark_releases(lab)
+    # One node has had a check port.
+    lab.must(lab.nodes[0], "systemctl", "start", "jettyfleet-check@8079.service")
+    lab.must(lab.nodes[0], "systemctl", "stop", "jettyfleet-check@8079.socket", "jettyfleet-check@8079.service")
+    lab.must(lab.nodes[0], "test", "-d", "/run/jettyfleet-check")
     drained = lab.jettyfleet("route", "drain", lab.nodes[0], "--why", "lab test")
     check(drained.code == 0, str(drained))
     _refused(lab, lab.nodes[0], "leave --release-rules")
