@@ -92,6 +92,8 @@ struct TrafficView {
   std::vector<v1::NodeErrors> node_errors;
   // This is set while the comparison of real traffic needs more requests, so that the bake time is extended.
   std::optional<AwaitedRealTraffic> real_traffic_awaits;
+  // This is the longest extension that `real_traffic_awaits` has asked for so far.
+  absl::Duration longest_bake_extension;
   // This is set while the second nodes must not stop yet, because the first ones have not been judged.
   std::optional<AwaitedRealTraffic> first_verdict_awaits;
   // This is set between two nodes if the default bake time need not be waited for, because the change has been seen

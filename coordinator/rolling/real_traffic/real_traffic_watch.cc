@@ -48,6 +48,10 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
   }
   SetSiteCondition(traffic);
   SetAwaitedTraffic(operation, now, traffic);
+  if (traffic->real_traffic_awaits.has_value()) {
+    longest_bake_extension_ = std::max(longest_bake_extension_, traffic->real_traffic_awaits->longest);
+  }
+  traffic->longest_bake_extension = longest_bake_extension_;
 }
 
 void RealTrafficWatch::SetAwaitedTraffic(const Operation& operation, absl::Time now, TrafficView* traffic) {

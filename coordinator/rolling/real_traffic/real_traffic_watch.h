@@ -29,6 +29,7 @@ class RealTrafficWatch {
   std::map<std::string, ApplicationTrafficWatch> watch_by_resource_;
   // The bake time after this many nodes has ended, and is not extended again.
   std::size_t baked_nodes_ = 0;
+  absl::Duration longest_bake_extension_;
 };
 
 }  // namespace jettyfleet

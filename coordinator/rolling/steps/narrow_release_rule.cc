@@ -90,12 +90,12 @@ bool CanNarrowReleaseRuleAfterAbort(const Operation& operation) {
 
 // Returns when to give up on narrowing the release rule: one gate deadline after the latest possible end of the last
 // node's bake time.
-absl::Time RuleNarrowingDeadline(const Operation& operation) {
+absl::Time RuleNarrowingDeadline(const Operation& operation, const TrafficView& traffic) {
   absl::Time since = std::max(operation.resumed_at, operation.stop_at);
   for (const NodeRun& run : operation.visits) since = std::max(since, run.ended_at);
   const absl::Duration bake = FromProto(operation.spec.rollout().bake());
-  const absl::Duration longest_bake =
-      operation.is_stopped() ? bake : bake + std::max(kLongerForAnswers, kLongerForRealTraffic);
+  const absl::Duration extension = std::max({kLongerForAnswers, kLongerForRealTraffic, traffic.longest_bake_extension});
+  const absl::Duration longest_bake = operation.is_stopped() ? bake : bake + extension;
   return since + longest_bake + FromProto(operation.spec.gate_deadline());
 }
 
@@ -127,7 +127,7 @@ StepResult NarrowReleaseRule(StepContext* context) {
   // is released.
   if (last != nullptr && HasLaterStepSentAction(*last, operation)) return StepResult::Done();
   if (operation.is_stopped() && !CanNarrowReleaseRuleAfterAbort(operation)) return StepResult::Done();
-  const absl::Time deadline = RuleNarrowingDeadline(operation);
+  const absl::Time deadline = RuleNarrowingDeadline(operation, context->input.traffic);
   context->WakeAt(deadline);
   if (context->now >= deadline) return StepResult::Done();
   if (last == nullptr) return ComputeAndWriteNarrowedRule(context).Until(deadline);

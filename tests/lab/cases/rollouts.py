@@ -166,6 +166,20 @@ def test_full_a_war_that_is_twice_as_slow_is_taken_back(lab):
     check(back.code == 0 and same_everywhere(lab) == first, str(back))
 
 
+def test_full_only_the_new_release_is_allowed_after_a_long_warm_up_of_the_last_node(lab):
+    before = same_everywhere(lab)
+    version = f"1.{time.time_ns() // 1_000_000}"
+    last = lab.dc()
+    rollout = _begin(lab, push(lab, wars.warms_up(version, last, 220), version), bake="5s")
+    report = lab.wait_for_end(rollout, 700)
+    check(report["state"] == PASSED and report["nodes"][-1]["node"] == last, str(report))
+    shown = lab.jettyfleet("report", rollout).out
+    check(re.search(r"bake [3-5]m", shown), f"the warm-up was not waited for: {shown}")
+    check("earlier releases are still allowed" not in shown, shown)
+    back = lab.jettyfleet("rollout", "rollback", rollout, "--why", "lab test", timeout=400)
+    check(back.code == 0 and same_everywhere(lab) == before, str(back))
+
+
 def test_an_archive_that_is_damaged_in_the_store_goes_nowhere(lab):
     before = digests(lab)
     archive = _new(lab)

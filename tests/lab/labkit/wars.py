@@ -185,6 +185,13 @@ def _at_start(what):
     return f"<servlet><servlet-name>first</servlet-name>{what}<load-on-startup>1</load-on-startup></servlet>\n"
 
 
+def warms_up(version, node, seconds):
+    """On that node, the counter is slow after Jetty's start, and gets steadily faster for so many seconds."""
+    left = f"{seconds}000 - java.lang.management.ManagementFactory.getRuntimeMXBean().getUptime()"
+    is_there = f'java.net.InetAddress.getLocalHost().getHostName().equals("{node}")'
+    return counter(version, f"{is_there} ? Math.max(0, {left}) / 250 : 0")
+
+
 def does_not_deploy():
     """Jetty answers 503 for it."""
     return _war({"WEB-INF/web.xml": "<web-app><broken"})

@@ -413,6 +413,10 @@ TEST(RealTrafficWatch, ANodeThatIsSlowForAMinuteIsWaitedFor) {
   EXPECT_NEAR(site.Bake(), 62, 6);
   site.RollOut();
   EXPECT_EQ(site.Problem(), "");
+  // The coordinator makes a new view for each decision.
+  site.traffic.longest_bake_extension = absl::ZeroDuration();
+  site.RunSeconds(1);
+  EXPECT_EQ(site.traffic.longest_bake_extension, absl::Minutes(5));
 }
 
 TEST(RealTrafficWatch, AGivenBudgetIsSpentFirst) {

@@ -1,4 +1,5 @@
 // Tests the decisions of the step `narrow_release_rule`.
+#include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/coordinator/rolling/decide_case.h"
 #include "tests/coordinator/rolling/records/rollout.h"
@@ -16,7 +17,20 @@ std::vector<DecideCase> CasesInARollout() {
   const auto unseen = [](ClusterView*) {};
   Records baking_long = AllVisited();
   baking_long[0].mutable_operation_began()->mutable_spec()->mutable_budget()->set_slower_percent(50);
+  Records locked_long = AllVisited();
+  for (v1::JournalRecord& record : locked_long) {
+    if (!record.action_issued().action().has_acquire_lock()) continue;
+    *record.mutable_action_issued()->mutable_action()->mutable_acquire_lock()->mutable_duration() =
+        ToProto(absl::Hours(1));
+  }
+  const auto has_warmed_up = [](Situation* v) {
+    LeaveMarkedEverywhere(v);
+    v->traffic.longest_bake_extension = absl::Minutes(5);
+  };
   return {
+      {"the_rule_is_narrowed_after_a_long_warm_up", locked_long, has_warmed_up, absl::Seconds(330),
+       "act d-1/releases/seal/7.1 on node-02\n"},
+      {"that_wait_ends_too", locked_long, has_warmed_up, absl::Seconds(370), "undo d-1/lock/release/7.1 on node-02\n"},
       {"the_rule_is_narrowed_after_the_longest_bake", baking_long, LeaveMarkedEverywhere, absl::Seconds(62),
        "act d-1/releases/seal/7.1 on node-02\n"},
       {"at_the_end_only_the_new_one_may_serve", AllVisited(), LeaveMarkedEverywhere, absl::Seconds(40),
