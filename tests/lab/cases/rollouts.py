@@ -176,6 +176,8 @@ def test_full_only_the_new_release_is_allowed_after_a_long_warm_up_of_the_last_n
     shown = lab.jettyfleet("report", rollout).out
     check(re.search(r"bake [3-5]m", shown), f"the warm-up was not waited for: {shown}")
     check("earlier releases are still allowed" not in shown, shown)
+    rules = lab.must(last, "cibadmin", "--query", "--scope", "constraints")
+    check(same_everywhere(lab) in rules and before not in rules, f"the rule does not allow just the new one: {rules}")
     back = lab.jettyfleet("rollout", "rollback", rollout, "--why", "lab test", timeout=400)
     check(back.code == 0 and same_everywhere(lab) == before, str(back))
 
