@@ -92,7 +92,7 @@ struct TrafficView {
   std::vector<v1::NodeErrors> node_errors;
   // This is set while the comparison of real traffic needs more requests, so that the bake time is extended.
   std::optional<AwaitedRealTraffic> real_traffic_awaits;
-  // This is the longest extension that `real_traffic_awaits` has asked for so far.
+  // This is the longest extension that `real_traffic_awaits` or a site problem has allowed so far.
   absl::Duration longest_bake_extension;
   // This is set while the second nodes must not stop yet, because the first ones have not been judged.
   std::optional<AwaitedRealTraffic> first_verdict_awaits;

@@ -84,6 +84,8 @@ inline constexpr absl::Duration kLongestWarmUp = absl::Minutes(5);
 inline constexpr absl::Duration kLongestSiteProblem = absl::Minutes(2);
 // By default it waits as long for other trouble that it has not caused, such as an agent that is away.
 inline constexpr absl::Duration kDefaultTroubleDeadline = kLongestSiteProblem;
+// A site problem that keeps coming back is waited for this many times as long.
+inline constexpr int kLongestRecurrence = 3;
 // A rollback that a person has started watches its first node for this long, because the release that it restores may
 // no longer work.
 inline constexpr absl::Duration kFirstBakeOfRollback = absl::Seconds(5);

@@ -14,9 +14,6 @@
 namespace jettyfleet {
 namespace {
 
-// A problem that keeps coming back is waited for this many times as long.
-constexpr int kLongestRecurrence = 3;
-
 StepResult RefuseBeforeAnyChange(const SiteProblem& problem, const StepContext& context) {
   const v1::TrafficSummary* const tests = FeltIn(context.input.traffic.windows, "");
   const std::string description = absl::StrCat("before any change, ", problem.symptom, " (", problem.figures, ")");

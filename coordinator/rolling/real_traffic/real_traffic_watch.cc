@@ -5,6 +5,7 @@
 
 #include "absl/algorithm/container.h"
 #include "coordinator/rolling/model/applications.h"
+#include "coordinator/rolling/model/timing.h"
 #include "coordinator/rolling/rollout/rollout.h"
 
 namespace jettyfleet {
@@ -50,6 +51,9 @@ void RealTrafficWatch::Update(const Operation& operation, const ClusterView& vie
   SetAwaitedTraffic(operation, now, traffic);
   if (traffic->real_traffic_awaits.has_value()) {
     longest_bake_extension_ = std::max(longest_bake_extension_, traffic->real_traffic_awaits->longest);
+  }
+  if (traffic->site_problem.has_value()) {
+    longest_bake_extension_ = std::max(longest_bake_extension_, kLongestRecurrence * kLongestSiteProblem);
   }
   traffic->longest_bake_extension = longest_bake_extension_;
 }

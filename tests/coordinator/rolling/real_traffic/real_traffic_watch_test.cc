@@ -187,6 +187,7 @@ TEST(RealTrafficWatch, AFailureOfBothReleasesIsTheSites) {
   EXPECT_FALSE(site.traffic.site_problem.has_value());
   EXPECT_THAT(site.traffic.earlier_site_problem, HasSubstr("had a problem for about 20s"));
   EXPECT_EQ(site.traffic.cost_of_absence.at("shop").client_errors, 0);
+  EXPECT_EQ(site.traffic.longest_bake_extension, absl::Minutes(6)) << "a problem that recurs is waited for that long";
   EXPECT_TRUE(site.traffic.real_traffic_awaits.has_value()) << "the requests during the outage prove nothing";
 }
 
