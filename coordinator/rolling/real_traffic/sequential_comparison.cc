@@ -68,8 +68,11 @@ void SequentialComparison::Add(const Interval& interval) {
   AddEvidenceAgainstPast(interval);
   AddToFlood(interval);
   if (Evidence() > 1) return;
-  // The node's own requests stay out of the past, so that a fault which is not proven yet never becomes usual.
-  if (run_.is_ordinary) past_.Add({run_.site.requests - run_.node.requests, run_.site.cost - run_.node.cost});
+  // The node's own requests stay out of the past, so that a fault which is not proven yet never becomes usual. But a
+  // node with few requests may have its full share of a cost that moves with its clients. Without that share, the past
+  // would be too cheap, and the site's unchanged cost would later look like a rise.
+  const RequestCost left_out = rules_.may_move && HasNodeFewRequests() ? RequestCost() : run_.node;
+  if (run_.is_ordinary) past_.Add({run_.site.requests - left_out.requests, run_.site.cost - left_out.cost});
   run_ = {};
   intervals_against_node_ = 0;
 }
@@ -169,6 +172,8 @@ double SequentialComparison::Threshold() const {
   return is_unusual ? kThresholdIfUnusual : kThreshold;
 }
 
+bool SequentialComparison::HasNodeFewRequests() const { return run_.node.requests < run_.site.requests / 5; }
+
 bool SequentialComparison::HasSiteCostRisen() const {
   // Without a past, the comparison with the peers has to do.
   if (past_.requests < kFewestPastRequests) return true;
@@ -177,8 +182,7 @@ bool SequentialComparison::HasSiteCostRisen() const {
   const double uncertainty = run_.site.requests * std::sqrt(past_.cost) / past_.requests;
   if (rise >= std::max(Excess() / 3, kFewestErrorsOfClearRise + 3 * uncertainty)) return true;
   const bool have_peers_not_improved = run_.peers.PerRequest() >= kPartOfExcess * past_.PerRequest();
-  const bool is_small_part = run_.node.requests < run_.site.requests / 5;
-  return rise + (is_small_part && have_peers_not_improved ? 2 * uncertainty : 0) >= kPartOfExcess * Excess();
+  return rise + (HasNodeFewRequests() && have_peers_not_improved ? 2 * uncertainty : 0) >= kPartOfExcess * Excess();
 }
 
 }  // namespace jettyfleet

@@ -86,6 +86,7 @@ class SequentialComparison {
   double Threshold() const;
   bool IsFlood() const;
   bool IsCleared() const;
+  bool HasNodeFewRequests() const;
 
   Rules rules_;
   double tolerance_;

@@ -296,6 +296,8 @@ void ModelSite::SendRealRequests() {
     if (Random() >= setup_.busy_seconds) return;
   }
   if (Random() < setup_.bot_seconds) bot_requests_due_ += Random() < 0.04 ? 12 : 1;
+  const int between_pairs = setup_.seconds_between_bot_pairs;
+  if (between_pairs > 0 && absl::ToUnixSeconds(now_) % between_pairs == 0) bot_requests_due_ += 2;
   int bot_requests = std::min(bot_requests_due_, 5);
   bot_requests_due_ -= bot_requests;
   for (int left = setup_.requests_per_second + bot_requests; left > 0; --left) {

@@ -68,6 +68,8 @@ struct ModelSetup {
   int clients = 20;
   // Bots send a request in this part of all seconds, and now and then twelve in a row.
   double bot_seconds = 0;
+  // If this is not 0, two further bots each send a request at this interval.
+  int seconds_between_bot_pairs = 0;
   // The site has had clients for this long when the rollout begins.
   int seconds_before = 0;
   // Before it leaves, a node gets only the requests of its own sessions for this long.

@@ -98,6 +98,14 @@ auto HasClientWithReports() {
   };
 }
 
+// Two clients without cookies take turns, and one of them uploads. While two nodes serve, round robin sends all
+// uploads to the same one.
+auto HasUploadsInEverySecondTurn() {
+  return [turns = 0](const ModelRequest& request) mutable {
+    return ModelResponse{.ms = request.is_from_bot && ++turns % 2 == 0 ? 3000.0 : 10.0};
+  };
+}
+
 std::vector<SiteKind> GoodSites() {
   std::vector<SiteKind> sites = {
       {"bots", {.requests_per_second = 12, .session_requests = 10, .bot_seconds = 0.33, .respond = TurnsBotsAway}},
@@ -178,6 +186,15 @@ std::vector<SiteKind> GoodSites() {
       sites.back().setup.bot_seconds = 0.33;
     }
   }
+  // The only client with a session stays away from the first node, which therefore gets hardly more than the uploads.
+  sites.push_back({"uploads_in_turn",
+                   {.requests_per_second = 30,
+                    .session_requests = 100'000,
+                    .bake_seconds = 10,
+                    .clients = 1,
+                    .seconds_between_bot_pairs = 3,
+                    .seconds_out = 10,
+                    .respond = HasUploadsInEverySecondTurn()}});
   return sites;
 }
 
@@ -315,6 +332,44 @@ TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Faults, BadRelease, testing::ValuesIn(AlsoCountedByNodes(SitesWithBadRelease())), KindName);
+
+// The release answers one request in eight only after seconds, and the site has always done so with one in fifty.
+SiteKind SiteWithMoreSlowResponses() {
+  const auto respond = [](const ModelRequest& request) {
+    return ModelResponse{.ms = request.chance < (request.is_updated ? 0.125 : 0.02) ? 3000.0 : 10.0};
+  };
+  return {"among_usual_ones",
+          {.requests_per_second = 12,
+           .session_requests = 10,
+           .bake_seconds = 10,
+           .seconds_before = 120,
+           .seconds_out = 10,
+           .respond = respond}};
+}
+
+class MoreSlowResponses : public testing::TestWithParam<SiteKind> {};
+
+// The manual states the miss rate at the first node.
+TEST_P(MoreSlowResponses, StopMostRollouts) {
+  ModelSetup setup = GetParam().setup;
+  const int seeds = SeedsFor(setup);
+  int stopped = 0;
+  int at_first_node = 0;
+  for (int run = 0; run < seeds; ++run) {
+    setup.seed = SeedOfRun(run);
+    ModelSite site(setup);
+    site.RollOut();
+    if (site.Problem().empty()) continue;
+    ++stopped;
+    at_first_node += site.operation.visits.size() == 1;
+  }
+  std::cout << "stopped for slow responses: " << stopped << " of " << seeds << ", at the first node: " << at_first_node
+            << " " << GetParam().name << "\n";
+  EXPECT_GT(stopped * 2, seeds);
+}
+
+INSTANTIATE_TEST_SUITE_P(Sites, MoreSlowResponses, testing::ValuesIn(AlsoCountedByNodes({SiteWithMoreSlowResponses()})),
+                         KindName);
 
 // Only the second of three nodes has the fault.
 std::vector<SiteKind> SitesWithBadSecondNode() {
