@@ -147,10 +147,10 @@ def _to_two_hosts(pair: Pair) -> None:
 
 def _to_one_host(pair: Pair) -> None:
     pair.wait_until_both_are_there()
-    active = pair.lab.wait_until("one of them to run the coordinator", pair.active, 120)
+    pair.lab.wait_until("one of them to run the coordinator", pair.active, 120)
     # Pacemaker records a start some seconds after systemd has finished it, and until then pcs refuses a move.
     pair.type("crm_resource --wait --timeout=120s")
-    if active != pair.first:
+    if pair.active() != pair.first:
         pair.type("pcs resource move coordinator ops-01")
     stop, state, one_host = blocks("Back to one host")
     # Not on a host that has booted since.
