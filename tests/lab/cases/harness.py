@@ -174,12 +174,15 @@ class Lab:
             f"operation {operation} to end",
             lambda: (lambda report: report if report.get("state") in ended else None)(self.report(operation)), seconds)
 
-    def wait_for_step(self, operation, step, node=None, seconds=120):
-        """Waits until a node of the operation is at `step` (e.g. LEAVE); returns the node."""
+    def wait_for_step(self, operation, step, node=None, seconds=120, later=()):
+        """Waits until a node of the operation is at `step` (e.g. LEAVE), or at one of the `later` steps, and returns
+        the node. A step that is shorter than one query can pass unseen."""
+        wanted = {f"NODE_STEP_{name}" for name in (step, *later)}
+
         def look():
             report = self.report(operation)
             for visit in report.get("nodes", []):
-                if visit.get("step") == f"NODE_STEP_{step}" and node in (None, visit["node"]):
+                if visit.get("step") in wanted and node in (None, visit["node"]):
                     return visit["node"]
             check(report.get("state") in ("OPERATION_STATE_RUNNING", "OPERATION_STATE_RESTORING"),
                   f"{operation} ended before it came to {step}: {report.get('reason')}")

@@ -15,6 +15,9 @@ COROSYNC = "/etc/corosync/corosync.conf"
 DEVICE = r"device {\n model: net\n votes: 1\n timeout: 10000\n sync_timeout: 15000\n" \
          r" net {\n host: ops-01\n algorithm: ffsplit\n tls: off\n }\n }"
 WATCHDOG_SECONDS = 20
+# The steps after LEAVE in which the node is still drained. LEAVE itself can be over before an emulated coordinator has
+# answered one query.
+BEFORE_READMISSION = ("RESTORE", "CLUSTER_START", "UNIT_ACTIVE", "PORT_BOUND", "HTTP_READY")
 
 
 class OnDrbd(standby.Pair):
@@ -55,7 +58,7 @@ def test_full_the_coordinator_moves_with_drbd_when_its_machine_loses_power(lab):
         wait_for_the_other(pair.other(active))
         with _stays_off_when_fenced(lab, active, pair.other(active)):
             drill = lab.drill_in_background(cluster.name, "--scenario", "evict", *standby.PATIENT, *WHY)
-            lab.wait_for_step(drill, "LEAVE")
+            lab.wait_for_step(drill, "LEAVE", later=BEFORE_READMISSION)
             lab.do("crash", active)
             ended = lab.wait_until("the drill to end on the other host", lambda: re.search(
                 r"(PASSED|FAILED|ABORTED) after .*", lab.jettyfleet("drill", "show", drill).out, re.S), 120, pause=3)
