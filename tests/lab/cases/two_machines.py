@@ -63,6 +63,8 @@ def test_full_the_coordinator_moves_with_drbd_when_its_machine_loses_power(lab):
             ended = lab.wait_until("the drill to end on the other host", lambda: re.search(
                 r"(PASSED|FAILED|ABORTED) after .*", lab.jettyfleet("drill", "show", drill).out, re.S), 120, pause=3)
             check(ended[1] == "PASSED" and pair.active() == pair.other(active), ended[0])
+            remarks = {remark["code"] for remark in lab.report(drill).get("codedRemarks", [])}
+            check("REMARK_CODE_COORDINATOR_RESTARTED" in remarks, f"the drill ended before the power cut: {ended[0]}")
         wait_for_the_other(active)
 
 
