@@ -12,12 +12,10 @@ the URL's host.
     sessions_lost      answers in which "count=N" was not above the one before: the session was lost, or an update of it
     longest_gap        seconds without a good page, the longest
     first              what went wrong first, with the time: ten of each kind
-    latest             the last ten things that went wrong, with the time
 """
 from __future__ import annotations
 
 import argparse
-import collections
 import http.client
 import json
 import re
@@ -42,7 +40,6 @@ class Totals:
         self._counts = dict.fromkeys(("answers", "failed", "reports", "broken_reports", "uploads", "broken_uploads",
                                       "sessions_lost"), 0)
         self._first: list[str] = []
-        self._latest: collections.deque[str] = collections.deque(maxlen=10)
         self._good_at: Optional[float] = None
         self._longest_gap = 0.0
 
@@ -53,17 +50,13 @@ class Totals:
             if what == "answers":
                 self._longest_gap = max(self._longest_gap, now - (self._good_at or now))
                 self._good_at = now
-            if wrong:
-                entry = f"{time.strftime('%H:%M:%S')} {what}: {wrong}"
-                self._latest.append(entry)
-                if self._counts[what] <= 10:
-                    self._first.append(entry)
+            if wrong and self._counts[what] <= 10:
+                self._first.append(f"{time.strftime('%H:%M:%S')} {what}: {wrong}")
 
     def line(self) -> str:
         with self._lock:
             gap = max(self._longest_gap, time.monotonic() - (self._good_at or time.monotonic()))
-            return json.dumps({**self._counts, "longest_gap": round(gap, 1), "first": self._first,
-                               "latest": list(self._latest)})
+            return json.dumps({**self._counts, "longest_gap": round(gap, 1), "first": self._first})
 
 
 class Browser:

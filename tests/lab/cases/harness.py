@@ -71,8 +71,6 @@ class Lab:
         self.seed, self.rounds = seed, rounds
         self._slower = SLOWER if self.settings.machines else 1
         self.harm = harm.NONE
-        # The runner sets this to the clients that run beside the current test.
-        self.visitors = None
 
     def harms(self, most):
         """The test is about to do what clients feel. The runner fails it if they feel more than it has named so."""

@@ -111,7 +111,6 @@ def with_clients(lab, test):
     function = catalogue.function(test.name)
     lab.harm = harm.NONE
     with follow.Visitors(lab, host=getattr(function, "clients_host", "ops-01")) as visitors:
-        lab.visitors = visitors
         function(lab)
         lab.assert_whole()
         felt = visitors.felt()

@@ -5,7 +5,7 @@ import time
 
 import drivers
 import web_servers
-from follow import Follower
+from follow import Follower, Visitors
 from harness import Failure, check
 from node_changes import NEW_CLIENTS
 from year_events import EVENTS
@@ -47,18 +47,16 @@ def _check_that_usage_levels_off(samples):
 
 
 def _live_through(event, site, draw):
-    """Returns what the clients counted during the event. They may only be harmed as much as this one event allows."""
-    before = site.lab.visitors.felt()
     site.add_document()
-    most_harm = event(site, draw)
-    site.lab.harms(most_harm)
-    site.follow_status()
-    site.check_releases()
-    site.check_documents()
-    after = site.lab.visitors.felt()
-    counts = {kind: after[kind] - before[kind] for kind in ("answers", "failed", "broken_reports", "broken_uploads")}
-    check(not most_harm.exceeded_by(counts), f"{most_harm.exceeded_by(counts)}: {after['latest']}")
-    return counts
+    with Visitors(site.lab) as visitors:
+        most_harm = event(site, draw)
+        site.lab.harms(most_harm)
+        site.follow_status()
+        site.check_releases()
+        site.check_documents()
+        harm = visitors.felt()
+    check(not most_harm.exceeded_by(harm), f"{most_harm.exceeded_by(harm)}: {harm['first']}")
+    return harm
 
 
 def _live_a_year(lab, seed, description="/root/cluster.yaml"):
@@ -69,12 +67,12 @@ def _live_a_year(lab, seed, description="/root/cluster.yaml"):
         for number, event in enumerate(_sequence(draw, lab.rounds or EVENTS_IN_A_YEAR), 1):
             began = time.monotonic()
             try:
-                counts = _live_through(event, site, draw)
+                harm = _live_through(event, site, draw)
             except Failure as failure:
                 raise Failure(f"event {number}, {event.__name__}: {failure}\n{lab.jettyfleet('status')}") from None
             samples.append(_usage(lab))
-            print(f"    {number:2} {event.__name__}: {time.monotonic() - began:.0f} s, {counts['failed']} of "
-                  f"{counts['answers'] + counts['failed']} requests failed, {site.intended}", flush=True)
+            print(f"    {number:2} {event.__name__}: {time.monotonic() - began:.0f} s, {harm['failed']} of "
+                  f"{harm['answers'] + harm['failed']} requests failed, {site.intended}", flush=True)
     _check_that_usage_levels_off(samples)
 
 

@@ -14,8 +14,6 @@ from year_site import tree
 PARTS = ("counter", "docs")
 OUTAGE_SECONDS = 10
 REBOOT_SECONDS = 30
-# The clients give up on a report of 3 s when it is 10 s late.
-LONGEST_REQUEST_SECONDS = 13
 BAD_UPDATE = "/srv/update-is-bad"
 DAMAGE = "/srv/library-is-broken"
 NEWER_SCHEMA = "/srv/schema-is-newer"
@@ -212,8 +210,6 @@ def balancer_reboot(site, draw):
     site.lab.do("crash", "lb-01")
     _status_reports_the_outage(site)
     site.lab.do("boot", "lb-01")
-    # A request that the crash left hanging has to time out now, or it would be counted against the next event.
-    time.sleep(LONGEST_REQUEST_SECONDS)
     return harm.errors(REBOOT_SECONDS)
 
 
