@@ -8,6 +8,8 @@ from .shell import LabError
 
 DATABASE, USER = "sessions", "jetty"
 PORT = 6432  # PgBouncer's
+# PostgreSQL accepts 100 connections by default, and a few of them are reserved for its administrator.
+MAX_CONNECTIONS = 90
 URL = f"jdbc:postgresql://ops-01:{PORT}/{DATABASE}?user={USER}"
 
 # Nothing but the lab's own hosts can reach it, so that no password has to be kept.
@@ -26,6 +28,7 @@ logfile = /var/log/postgresql/pgbouncer.log
 pidfile = /var/run/postgresql/pgbouncer.pid
 ignore_startup_parameters = extra_float_digits
 max_client_conn = 1000
+default_pool_size = {MAX_CONNECTIONS}
 log_connections = 0
 log_disconnections = 0
 """

@@ -1,7 +1,7 @@
 """Jetty on a node: its data on a small file system of its own, a worker name of its own, and an application that counts."""
 import os
 
-from . import certificate, database, jetty12, machine, redis, wars
+from . import certificate, database, database_pool, jetty12, machine, redis, wars
 from .shell import run
 
 # The stager leaves 64 MiB free.
@@ -70,6 +70,8 @@ def prepare(lab, node):
     start_d.mkdir(exist_ok=True)
     for name, text in _start_d(lab, node).items():
         (start_d / f"{name}.ini").write_text(text)
+    if lab.settings.database_pool:
+        database_pool.prepare(root, lab.settings)
     (root / places.options.strip("/") / places.jetty_unit).write_text(JAVA_OPTIONS)
     if lab.speaks_tls(node):
         start = root / "etc/jetty9/start.ini"

@@ -47,6 +47,7 @@ class Settings:
     debian: str = "bookworm"
     sessions: str = "memory"
     session_cache: str = "default"
+    database_pool: bool = False
     ansible: bool = False
     ubuntu_defaults: bool = False
     shape: str = "plain"
@@ -83,6 +84,8 @@ class Settings:
         if settings.sessions in ("memory", "redis") and settings.session_cache == "null":
             raise LabError("--session-cache null: Jetty's sessions are in that cache alone, none would be kept; "
                            "give --sessions jdbc or file as well")
+        if settings.database_pool and settings.sessions != "jdbc":
+            raise LabError("--database-pool: the lab has no database; give --sessions jdbc as well")
         alone = Settings(nodes=settings.nodes, clusters=settings.clusters, load_balancers=settings.load_balancers,
                          family=settings.family, shape="uninstalled" if settings.shape == "uninstalled" else "plain")
         if settings.family != "debian" and settings != alone:

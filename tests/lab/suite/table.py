@@ -28,6 +28,7 @@ PLAIN_MODULES = """
     kills_faults lost_switch main_job maintenance new_owner observed_releases other_clusters others_files outages
     overwritten owners packages pages people power_cut prober promises real_applications recover rendered rollouts
     routes scenarios schedules sessions smoke_tests tree_data upgrades watchdog way_out""".split()
+POOLED = "--sessions jdbc --database-pool"
 
 SHAPES = [
     Shape("plain", "", [f"{module}.*" for module in PLAIN_MODULES]),
@@ -56,9 +57,9 @@ SHAPES = [
     Shape("shrinking", "--shape spare", ["node_changes.test_full_three_nodes_become_two"]),
     Shape("dead-node", "--shape spare", ["node_changes.test_full_three_nodes_become_two_after_*"]),
     Shape("sbd", "--shape spare", ["node_changes.test_full_a_replaced_node_gets_sbd"]),
-    *(Shape(f"year-{seed}", "--sessions jdbc", [f"year.test_full_seed_{seed}"], labs=1) for seed in range(1, 5)),
+    *(Shape(f"year-{seed}", POOLED, [f"year.test_full_seed_{seed}"], labs=1) for seed in range(1, 5)),
     Shape("year-nginx", "--sessions jdbc", ["year.test_full_behind_nginx"], labs=1),
-    Shape("year-jetty-12", "--debian trixie --jetty 12 --sessions jdbc", ["year.test_full_seed_1"], labs=1),
+    Shape("year-jetty-12", f"--debian trixie --jetty 12 {POOLED}", ["year.test_full_seed_1"], labs=1),
     Shape("spare", "--shape spare", ["node_changes.*_a_fourth_node_*", "node_changes.*_a_dead_disk_*"], labs=1),
     Shape("machine", "--machine node-03", ["machines.test_full_*"], labs=1),
     Shape("selinux", "--machine node-03 --selinux", ["machines.*_gets_a_release"], labs=1),
