@@ -268,12 +268,14 @@ TEST(Releases, FindsAStatusThatRepeatsItsMemory) {
     }
   };
   std::string found;
-  for (uint64_t seed = 1; seed <= 40; ++seed) {
+  const auto has_found_both = [&found] {
+    return absl::StrContains(found, "true-release") && absl::StrContains(found, "two-releases");
+  };
+  for (uint64_t seed = 1; seed <= 40 && !has_found_both(); ++seed) {
     absl::StrAppend(&found, absl::StrJoin(ReleasesRun(seed, /*reports_releases=*/true, forgets_reports).Run(), "\n"),
                     "\n");
   }
-  EXPECT_TRUE(absl::StrContains(found, "true-release")) << found;
-  EXPECT_TRUE(absl::StrContains(found, "two-releases")) << found;
+  EXPECT_TRUE(has_found_both()) << found;
 }
 
 }  // namespace
