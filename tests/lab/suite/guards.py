@@ -93,6 +93,7 @@ GUARDS = {
 HOST_GUARDS = {
     "quickstart": f"{ENGINE} quickstart scripts tests/lab/labkit",
     "simulation.aftermath": SIMULATION,
+    "simulation.model_sites": f"{ENGINE} tests/coordinator/rolling/real_traffic",
     "simulation.new_seeds": SIMULATION,
 }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Runs the slow checks that the table of lab shapes does not cover, and stores each result in tests/results.tsv:
-new seeds of the simulation, clang-tidy for each folder, the includes, the rpm packages and ./quickstart.
+new seeds of the simulation, the modelled sites, clang-tidy for each folder, the includes, the rpm packages and
+./quickstart.
 Run it as the owner of the checkout, after `scripts/build //...`."""
 from __future__ import annotations
 
@@ -49,6 +50,10 @@ def checks() -> dict[str, Check]:
         "simulation.aftermath": Check(
             ["scripts/in-debian12", "bazel-bin/tests/simulation/aftermath_test", "--first={seed}", "--schedules=400"],
             guards.HOST_GUARDS["simulation.aftermath"].split()),
+        "simulation.model_sites": Check(
+            ["scripts/bazel", "test", "--noshow_progress", "--nocache_test_results",
+             "//tests/coordinator/rolling/real_traffic:model_sites_test"],
+            guards.HOST_GUARDS["simulation.model_sites"].split()),
         "quickstart": Check(["tests/lab/quickstart_test.sh"], guards.HOST_GUARDS["quickstart"].split()),
         "rpmlint": Check(["tests/scripts/rpmlint_test.sh"], ["deploy", "debian", "scripts/build-packages"]),
         "includes": Check(["scripts/bazel", "build", "--config=alone", "--noshow_progress", "//common/description/...",
