@@ -28,7 +28,6 @@ logfile = /var/log/postgresql/pgbouncer.log
 pidfile = /var/run/postgresql/pgbouncer.pid
 ignore_startup_parameters = extra_float_digits
 max_client_conn = 1000
-default_pool_size = {MAX_CONNECTIONS}
 log_connections = 0
 log_disconnections = 0
 """
@@ -42,7 +41,9 @@ def prepare(lab, host):
     if host != "ops-01":
         machine.disable(root, "postgresql.service", "pgbouncer.service")
         return
-    (root / "etc/pgbouncer/pgbouncer.ini").write_text(POOL)
+    # Each connection that Jetty keeps open occupies one of PgBouncer's, which has only 20 by default.
+    size = f"default_pool_size = {MAX_CONNECTIONS}\n" if lab.settings.database_pool else ""
+    (root / "etc/pgbouncer/pgbouncer.ini").write_text(POOL + size)
     for cluster in (root / "etc/postgresql").glob("*/main"):
         (cluster / "conf.d").mkdir(exist_ok=True)
         (cluster / "conf.d/lab.conf").write_text(SETTINGS)
