@@ -17,6 +17,7 @@
 #include "coordinator/rolling/model/release_content.h"
 #include "coordinator/rolling/rollout/continuation.h"
 #include "coordinator/rolling/rollout/rollout.h"
+#include "coordinator/rolling/smoke/smoke_progress.h"
 
 namespace jettyfleet {
 namespace {
@@ -115,6 +116,8 @@ void RecordEnd(const Operation& operation, v1::Deployment* deployment, v1::Clust
                              (deployment->has_failed() || blame == v1::BLAME_CHANGE));
   deployment->set_has_failed_smoke_test(blame == v1::BLAME_CHANGE &&
                                         operation.stop->cause() == v1::StopRequested::CAUSE_SMOKE_TEST);
+  const std::vector<std::string> pages = WorkingFrontPages(operation, /*node=*/"", deployment->resource());
+  if (deployment->has_failed()) deployment->mutable_front_pages()->Assign(pages.begin(), pages.end());
   deployment->set_had_unexplained_errors(operation.end->code() == v1::RESULT_CODE_UNEXPLAINED_ERRORS);
   deployment->set_can_resume(ContinuationOf(operation).ok());
   RecordInHistory(operation, record);

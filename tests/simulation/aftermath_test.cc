@@ -24,6 +24,9 @@ uint64_t only_seed = 0;
 // A planted defect has to show within this many seeds.
 constexpr uint64_t kSeedsForDefect = 200;
 
+// Each of these seeds has found a fault. Add a seed here when you fix what it found.
+constexpr uint64_t kSeedsThatFailed[] = {154814038, 2110000020};
+
 TEST(Aftermath, AFailedReleaseGetsNoClientsAndStatusLeadsToOneRelease) {
   if (only_seed > 0) {
     const Aftermath run = RunAftermath(AftermathSetupOf(only_seed), /*wants_transcript=*/true);
@@ -46,6 +49,14 @@ TEST(Aftermath, AFailedReleaseGetsNoClientsAndStatusLeadsToOneRelease) {
   EXPECT_GE(quarantines, schedules / 2);
   EXPECT_GE(last_resorts, schedules / 20);
   EXPECT_GE(ways_out, schedules / 4);
+}
+
+TEST(Aftermath, NoSeedThatHasFailedFailsAgain) {
+  if (only_seed > 0) return;
+  for (const uint64_t seed : kSeedsThatFailed) {
+    const Aftermath run = RunAftermath(AftermathSetupOf(seed), /*wants_transcript=*/false);
+    EXPECT_TRUE(run.violations.empty()) << "--seed=" << seed << ": " << absl::StrJoin(run.violations, "; ");
+  }
 }
 
 // Returns true if a seed lets clients onto a failed release with `decide`, and not with the product's own function.

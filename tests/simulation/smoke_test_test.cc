@@ -106,6 +106,18 @@ TEST(SmokeTrial, AnImplicitTestThatDoesNotWorkIsLeftOutWithARemark) {
   EXPECT_THAT(end.remarks(), Contains(AllOf(HasSubstr("no smoke test on node-0"), HasSubstr("returned 404"))));
 }
 
+TEST(SmokeTrial, ANodeThatFailsAnImplicitTestIsExemptOnlyIfItHasTheReleaseOfTheOthers) {
+  const auto nodes_tested = [](const std::string& release_of_second_node) {
+    SimWorld world({.scenario = v1::SCENARIO_ROLLOUT});
+    world.cluster().node("node-02").fails_smoke_test = true;
+    world.cluster().Redeploy("node-02", release_of_second_node);
+    EXPECT_EQ(RunToEnd(&world).state(), v1::OPERATION_STATE_PASSED);
+    return NodesTested(world);
+  };
+  EXPECT_THAT(nodes_tested(kSimOld), UnorderedElementsAre("node-01", "node-03"));
+  EXPECT_THAT(nodes_tested(kSimSitesOwn), UnorderedElementsAre("node-01", "node-02", "node-03"));
+}
+
 TEST(SmokeTest, ANodeThatFailsItStaysOutWhateverFollows) {
   for (const SimSetup::Rollout kind : {SimSetup::Rollout::kForward, SimSetup::Rollout::kRestart}) {
     SimWorld world({.scenario = v1::SCENARIO_ROLLOUT,

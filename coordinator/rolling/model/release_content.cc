@@ -1,6 +1,7 @@
 #include "coordinator/rolling/model/release_content.h"
 
 #include <algorithm>
+#include <set>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -69,6 +70,17 @@ bool HadReleaseWhenStaged(const Operation& operation, const std::string& node) {
     if (InPlaceWhenStaged(operation, node, part) != parts[part].sha256()) return false;
   }
   return true;
+}
+
+bool HadDifferentReleasesWhenStaged(const Operation& operation) {
+  const std::size_t parts = PartsOf(operation.spec.rollout()).size();
+  for (std::size_t part = 0; part < parts; ++part) {
+    std::set<std::string> digests;
+    for (const std::string& node : NodesToStage(operation)) digests.insert(InPlaceWhenStaged(operation, node, part));
+    digests.erase("");
+    if (digests.size() > 1) return true;
+  }
+  return false;
 }
 
 bool IsInPlace(const Operation& operation, const std::string& node) {

@@ -40,6 +40,9 @@ std::string InPlaceWhenStaged(const Operation& operation, const std::string& nod
 // Returns true if the node's staging has found every part in place already.
 bool HadReleaseWhenStaged(const Operation& operation, const std::string& node);
 
+// Returns true if the staging has found that the nodes do not all have the same release.
+bool HadDifferentReleasesWhenStaged(const Operation& operation);
+
 // Its agent has put all parts in place and read them back.
 bool IsInPlace(const Operation& operation, const std::string& node);
 

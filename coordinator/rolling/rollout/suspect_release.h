@@ -13,8 +13,8 @@ namespace jettyfleet {
 bool HasFailedBefore(const ClusterView& view, const std::string& sha256);
 bool HasFailedOrBeenRolledBack(const ClusterView& view, const std::string& sha256);
 
-// Fills in the rollout's `suspect_nodes` before it begins. A deployment with --smoke-test off has none, because only
-// somebody who may deploy can ask for that.
+// Fills in the rollout's `suspect_nodes` and `front_pages` before it begins. A deployment with --smoke-test off has no
+// suspect nodes, because only somebody who may deploy can ask for that.
 void MarkSuspectNodes(const ClusterView& view, const Policy& policy, v1::DrillSpec* spec);
 
 }  // namespace jettyfleet

@@ -23,6 +23,11 @@ bool IsSuspect(const v1::DrillSpec& spec, const std::string& node) {
   return absl::c_linear_search(spec.rollout().suspect_nodes(), node);
 }
 
+// Returns true if the release that the node had, and not the test, may be why its trial went worse than another node's.
+bool MayHaveHadBrokenRelease(const Operation& operation, const std::string& node) {
+  return IsSuspect(operation.spec, node) || HadDifferentReleasesWhenStaged(operation);
+}
+
 bool TestsEveryNode(const Operation& operation) {
   const v1::SmokeTestMode mode = operation.spec.rollout().smoke_test();
   return operation.policy.changes_nodes && (mode == v1::SMOKE_TEST_MODE_ON || mode == v1::SMOKE_TEST_MODE_NO_TRIAL);
@@ -57,16 +62,16 @@ Trial TrialFor(const Operation& operation, const std::string& node, const std::s
     const v1::RunSmokeTest& trial = action.action.run_smoke_test();
     return trial.is_trial() && trial.resource() == resource && HasPassedSmokeTest(action.result);
   });
-  // A node that may have a failed release already says nothing about the test.
-  if (is_suspect && has_any_passed) return {};
+  const IssuedAction* const own = operation.LastAttempt(SmokeTrialPurpose(operation, node, resource));
+  const bool has_own_passed = own != nullptr && HasPassedSmokeTest(own->result);
+  if (has_any_passed && (has_own_passed || MayHaveHadBrokenRelease(operation, node))) return {};
   // A restart cures nothing by itself, so a node from quarantine is tested even if no other node could try the test.
   const bool was_in_quarantine = operation.HasSent(v1::ActionIssued::ROLE_TAKE_OVER, node);
   const bool has_any_other_tried = absl::c_any_of(operation.actions, [&node](const IssuedAction& action) {
     return action.action.run_smoke_test().is_trial() && action.node != node;
   });
   if (was_in_quarantine && !operation.policy.changes_release() && !has_any_other_tried) return {};
-  const IssuedAction* const own = operation.LastAttempt(SmokeTrialPurpose(operation, node, resource));
-  if (own != nullptr && own->Answered(v1::ActionResult::OUTCOME_DONE) && !HasPassedSmokeTest(own->result)) {
+  if (own != nullptr && own->Answered(v1::ActionResult::OUTCOME_DONE)) {
     return {TrialResult::kDoesNotWork,
             absl::StrCat("even before the change, the path in traffic.url failed when requested from the node itself (",
                          own->result.smoke_test().problem(),
@@ -89,6 +94,22 @@ std::string WhyImplicitTestIsUnusable(const Operation& operation, const std::str
   return WorkingFrontPages(operation, node, resource).empty() ? TrialFor(operation, node, resource).problem : "";
 }
 
+// Returns the front pages that the node's own trial has found, or else the most that any trial has found.
+std::vector<std::string> FrontPagesFromTrials(const Operation& operation, const std::string& node,
+                                              const std::string& resource) {
+  std::optional<std::vector<std::string>> own;
+  std::vector<std::string> most;
+  for (const IssuedAction& action : operation.actions) {
+    const v1::RunSmokeTest& trial = action.action.run_smoke_test();
+    if (!trial.is_trial() || trial.resource() != resource || !action.Answered(v1::ActionResult::OUTCOME_DONE)) continue;
+    const auto& passed = action.result.smoke_test().passed_front_pages();
+    if (action.node == node) own.emplace(passed.begin(), passed.end());
+    if (std::ssize(most) < passed.size()) most.assign(passed.begin(), passed.end());
+  }
+  if (!own.has_value() || (own->size() < most.size() && MayHaveHadBrokenRelease(operation, node))) return most;
+  return *own;
+}
+
 }  // namespace
 
 std::string SmokeTestPurpose(const Operation& operation, const std::string& node, const std::string& resource) {
@@ -105,14 +126,11 @@ bool AreAttemptsOver(const Operation& operation, const std::vector<const IssuedA
 
 std::vector<std::string> WorkingFrontPages(const Operation& operation, const std::string& node,
                                            const std::string& resource) {
-  std::vector<std::string> pages;
-  for (const IssuedAction& action : operation.actions) {
-    const v1::RunSmokeTest& trial = action.action.run_smoke_test();
-    if (!trial.is_trial() || trial.resource() != resource || !action.Answered(v1::ActionResult::OUTCOME_DONE)) continue;
-    const auto& passed = action.result.smoke_test().passed_front_pages();
-    // A node that may have a failed release already says nothing about the pages.
-    if (action.node == node && !IsSuspect(operation.spec, node)) return {passed.begin(), passed.end()};
-    if (std::ssize(pages) < passed.size()) pages.assign(passed.begin(), passed.end());
+  std::vector<std::string> pages = FrontPagesFromTrials(operation, node, resource);
+  const bool gets_that_release = operation.policy.release == Policy::Release::kNew || IsSuspect(operation.spec, node);
+  if (!gets_that_release || resource != operation.spec.resource()) return pages;
+  for (const std::string& page : operation.spec.rollout().front_pages()) {
+    if (!absl::c_linear_search(pages, page)) pages.push_back(page);
   }
   return pages;
 }

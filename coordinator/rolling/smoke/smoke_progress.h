@@ -24,7 +24,8 @@ std::string SmokeTrialPurpose(const Operation& operation, const std::string& nod
 // answer too often.
 bool AreAttemptsOver(const Operation& operation, const std::vector<const IssuedAction*>& attempts);
 
-// Returns the front pages that worked on `node` before the change, or on another node if it had no trial itself.
+// Returns the front pages that worked on `node` before the change, or on another node if it had no trial itself. A
+// release that has failed before also keeps the pages that it was tested with then.
 std::vector<std::string> WorkingFrontPages(const Operation& operation, const std::string& node,
                                            const std::string& resource);
 
