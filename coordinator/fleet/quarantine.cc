@@ -7,8 +7,14 @@ namespace jettyfleet {
 
 const v1::QuarantinedNode* FindQuarantine(const ClusterView& view, const std::string& node,
                                           const std::string& resource) {
+  const v1::QuarantinedNode* const quarantine = FindAnyQuarantine(view, node, resource);
+  return quarantine == nullptr || quarantine->has_clients() ? nullptr : quarantine;
+}
+
+const v1::QuarantinedNode* FindAnyQuarantine(const ClusterView& view, const std::string& node,
+                                             const std::string& resource) {
   for (const v1::QuarantinedNode& quarantine : view.quarantined) {
-    if (quarantine.node() == node && quarantine.resource() == resource && !quarantine.has_clients()) return &quarantine;
+    if (quarantine.node() == node && quarantine.resource() == resource) return &quarantine;
   }
   return nullptr;
 }

@@ -12,6 +12,8 @@ namespace jettyfleet {
 // serves as a last resort.
 const v1::QuarantinedNode* FindQuarantine(const ClusterView& view, const std::string& node,
                                           const std::string& resource);
+const v1::QuarantinedNode* FindAnyQuarantine(const ClusterView& view, const std::string& node,
+                                             const std::string& resource);
 const v1::QuarantinedNode* QuarantineOfLease(const ClusterView& view, const std::string& load_balancer,
                                              const v1::LeaseFact& lease);
 

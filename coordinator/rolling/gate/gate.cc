@@ -301,13 +301,21 @@ class Gate : private GateParts {
     }
   }
 
+  // A node that serves as a last resort leaves the rotation as soon as its peers are back. An operation that repairs no
+  // node treats it as in quarantine already, because it would otherwise return the node to service after its turn.
+  const v1::QuarantinedNode* QuarantineOf(const std::string& name) const {
+    const bool accepts_last_resort = op_.policy.repairs != Policy::Repairs::kNoNode || op_.policy.leaves_node_out;
+    return accepts_last_resort ? FindQuarantine(view_, name, resource_->name())
+                               : FindAnyQuarantine(view_, name, resource_->name());
+  }
+
   void JudgeServers(const std::string& name) {
     const std::vector<ServerRef> servers = ServersFor(view_, resource_->name(), name);
     if (servers.empty() && IsBalanced(view_.description, resource_->name())) {
       Refuse(v1::RESULT_CODE_LOAD_BALANCER_NOT_READY,
              absl::StrCat("no load balancer in the description has a server for node ", name));
     }
-    const v1::QuarantinedNode* const quarantine = FindQuarantine(view_, name, resource_->name());
+    const v1::QuarantinedNode* const quarantine = QuarantineOf(name);
     // A person may take the node out to repair it.
     if (quarantine != nullptr && (name != node_ || (!op_.policy.leaves_node_out && !IsBeforeAct()))) {
       WaitOnce(v1::RESULT_CODE_NODE_IN_QUARANTINE, DescribeQuarantine(*quarantine));
