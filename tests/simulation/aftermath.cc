@@ -182,8 +182,9 @@ class AftermathRun {
       std::string release = kSimOld;
       for (const auto& [mark, rule] : node.releases) {
         for (const v1::NodeMark& marked : rule.nodes()) {
-          if (marked.node() == name && absl::EndsWith(mark, "app.war") && !marked.release().empty())
-            release = marked.release();
+          // A deployment that stops before it reaches the node has marked it with the copied files themselves.
+          const bool is_original = !marked.release().empty() && marked.release() != kSimSitesOwn;
+          if (marked.node() == name && absl::EndsWith(mark, "app.war") && is_original) release = marked.release();
         }
       }
       cluster.Redeploy(name, release);
