@@ -116,6 +116,8 @@ StepResult TryApplication(const Application& application, StepContext* context) 
   const std::string& resource = application.resource->name();
   const std::optional<SmokeTestPlan> plan = PlanTrial(context->op, context->view, resource);
   if (!plan.has_value()) return StepResult::Done();
+  // An implicit test counts only after a trial, so nodes that recover while the first one waits for its turn get one.
+  if (!plan->is_implicit && !context->op.visits.empty()) return StepResult::Done();
   RETURN_UNLESS_DONE(AwaitHealthReports(context));
   const auto trial_on = [&](const std::string& node) {
     return context->op.LastAttempt(SmokeTrialPurpose(context->op, node, resource));
@@ -142,8 +144,7 @@ StepResult TryApplication(const Application& application, StepContext* context) 
 
 StepResult TrySmokeTests(StepContext* context) {
   const Operation& operation = context->op;
-  const bool has_begun = !operation.visits.empty() || operation.Touched();
-  if (has_begun) return StepResult::Done();
+  if (operation.Touched()) return StepResult::Done();
   // Applications take turns, because an agent runs only a few tests at a time.
   for (const Application& application : ApplicationsOf(operation, context->view)) {
     RETURN_UNLESS_DONE(TryApplication(application, context));
