@@ -6,6 +6,7 @@
 #include "common/proto_time.h"
 #include "coordinator/fleet/facts.h"
 #include "coordinator/fleet/membership.h"
+#include "coordinator/fleet/quarantine.h"
 #include "coordinator/releases/deployments.h"
 #include "coordinator/releases/differences.h"
 #include "coordinator/releases/history.h"
@@ -109,12 +110,17 @@ v1::NextStep StepToReturn(const ClusterView& view, const std::string& host) {
 
 // Returns a node that is out by hand and may have the deployment's release, or "". No rollback can reach such a node.
 std::string AbsentNodeWithRelease(const ClusterView& view, const v1::Deployment& deployment) {
+  const v1::ResourceDescription* const resource = FindResource(view, deployment.resource());
+  const bool has_left_work = resource != nullptr && HasLeftWork(view, *resource, deployment);
   for (const auto& [node, host] : view.nodes) {
+    // If the deployment has left nothing on the other nodes, only this quarantine keeps it open.
+    const v1::QuarantinedNode* const quarantine = FindAnyQuarantine(view, node, deployment.resource());
+    const bool keeps_it_open = !has_left_work && quarantine != nullptr && quarantine->has_new_release();
     const bool has_release = absl::c_any_of(deployment.parts(), [&, &node = node](const v1::RolloutPart& part) {
       return PartOnNode(view, deployment.resource(), part.target(), node).recorded == part.sha256();
     });
     // A later operation may have removed the node's mark, which shows when the rollback is refused.
-    if ((has_release || deployment.has_rollback()) && IsWithAPerson(view, node)) return node;
+    if ((has_release || keeps_it_open || deployment.has_rollback()) && IsWithAPerson(view, node)) return node;
   }
   return "";
 }

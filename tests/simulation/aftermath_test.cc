@@ -25,7 +25,7 @@ uint64_t only_seed = 0;
 constexpr uint64_t kSeedsForDefect = 200;
 
 // Each of these seeds has found a fault. Add a seed here when you fix what it found.
-constexpr uint64_t kSeedsThatFailed[] = {154814038, 2110000020, 2110000179, 2110001671, 2110001828};
+constexpr uint64_t kSeedsThatFailed[] = {154814038, 2110000020, 2110000179, 2110001671, 2110001828, 2110001915};
 
 TEST(Aftermath, AFailedReleaseGetsNoClientsAndStatusLeadsToOneRelease) {
   if (only_seed > 0) {
