@@ -77,7 +77,7 @@ TEST(StoredFormats, EveryAdditionToTheOtherMessagesWasConsidered) {
         v1::UnknownPeriod::descriptor(), v1::ClusterHolds::descriptor()}) {
     Collect(*stored, &names);
   }
-  EXPECT_EQ(names.size(), 1884);
+  EXPECT_EQ(names.size(), 1886);
 }
 
 }  // namespace
