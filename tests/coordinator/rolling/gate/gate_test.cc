@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <vector>
@@ -75,6 +76,28 @@ TEST(Gate, BeforeTheActTheNodesOwnServerMayBeOut) {
   EXPECT_TRUE(Judge(view, GateScope::kBeforeAct).empty());
   Server(&view, "node-03")->set_admin_state(v1::LbServerFact::ADMIN_STATE_MAINT);
   EXPECT_FALSE(Judge(view, GateScope::kBeforeAct).empty());
+}
+
+TEST(Gate, ANodeThatServesAsALastResortMayOnlyBeRepairedOrTakenOut) {
+  ClusterView view = HealthyView();
+  v1::QuarantinedNode& quarantine = view.quarantined.emplace_back();
+  quarantine.set_node("node-01");
+  quarantine.set_resource(AtGate().spec.resource());
+  quarantine.set_has_clients(true);
+  const auto waits_for_quarantine = [&view](OperationKind kind, const std::string& node) {
+    Operation operation = AtGate();
+    operation.policy = ProcedureOf(kind).policy;
+    return std::ranges::contains(JudgeGate(operation, view, node, GateScope::kBeforeVisit, Noon(), Noon()),
+                                 v1::RESULT_CODE_NODE_IN_QUARANTINE, &GateProblem::code);
+  };
+  for (const char* const node : {"node-01", "node-02"}) {
+    SCOPED_TRACE(node);
+    EXPECT_TRUE(waits_for_quarantine(OperationKind::kEvictDrill, node));
+    EXPECT_TRUE(waits_for_quarantine(OperationKind::kPatch, node));
+    EXPECT_FALSE(waits_for_quarantine(OperationKind::kRestart, node));
+    EXPECT_FALSE(waits_for_quarantine(OperationKind::kDeploy, node));
+    EXPECT_FALSE(waits_for_quarantine(OperationKind::kManualMaintenance, node));
+  }
 }
 
 // A node whose clients come by another's server would be stopped under them.
