@@ -109,6 +109,28 @@ std::vector<std::string> CheckNodeOut(const SimSetup& setup, SimWorld* world) {
   return violations;
 }
 
+// Returns true if the nodes count the responses because no HAProxy does. A driver takes the first HAProxy's place.
+bool DoNodesCountResponses(const SimSetup& setup) {
+  const int haproxies = (setup.has_check_port ? 0 : 1) + (setup.has_second_balancer ? 1 : 0);
+  return haproxies <= (setup.has_driver ? 1 : 0);
+}
+
+// The nodes cannot distinguish missing pages from lost sessions, so the rollout pauses for a person to decide.
+std::vector<std::string> CheckPausedForMissingPages(const SimWorld& world) {
+  std::vector<std::string> violations;
+  Expect("rollout", v1::OPERATION_STATE_FAILED, world, &violations);
+  const bool has_paused = absl::c_any_of(world.history().events(), [](const HistoryEvent& event) {
+    const v1::StopRequested& stop = event.record.stop_requested();
+    return stop.code() == v1::RESULT_CODE_UNEXPLAINED_ERRORS &&
+           stop.consequence().next() == v1::Consequence::NEXT_PAUSE;
+  });
+  if (!has_paused || HasRollbackBegun(world.history())) {
+    violations.push_back(absl::StrCat("calm: the rollout did not pause for the 4xx that the nodes have counted",
+                                      WhyStopped(world.history(), kSimOperation)));
+  }
+  return violations;
+}
+
 std::vector<std::string> CheckRollout(const SimSetup& setup, bool stays_away, const SimWorld& world) {
   std::vector<std::string> violations;
   if (setup.rollout == SimSetup::Rollout::kTask) {
@@ -119,6 +141,10 @@ std::vector<std::string> CheckRollout(const SimSetup& setup, bool stays_away, co
   }
   // Who is off is done without, and where nobody could take an instance over nobody does.
   if (setup.rollout == SimSetup::Rollout::kRestart && stays_away) return violations;
+  // A release that fails its smoke test gets no clients who could miss a page.
+  if (setup.clients.release_lacks_pages && !setup.archive_is_faulty && DoNodesCountResponses(setup)) {
+    return CheckPausedForMissingPages(world);
+  }
   const bool dies = setup.unit_lives != absl::InfiniteDuration();
   const bool is_bad = setup.archive_is_bad || setup.archive_is_faulty || setup.clients.release_lacks_pages;
   const bool fails = is_bad && setup.rollout == SimSetup::Rollout::kForward;
