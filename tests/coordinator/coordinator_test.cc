@@ -178,6 +178,18 @@ TEST_F(CoordinatorTest, WhatIsAsDescribedIsLeftAloneAndKeptOverARestart) {
   }
 }
 
+TEST_F(CoordinatorTest, AnAgentWithALeaseThatEndsInSilenceIsPingedWithoutAnOperation) {
+  const auto add_lease = [this](const std::string& host, bool ends_in_silence) {
+    agents_->Change(host, [=](v1::HostReport* report) { report->add_leases()->set_ends_in_silence(ends_in_silence); });
+  };
+  add_lease("node-01", true);
+  add_lease("lb-01", true);
+  add_lease("node-02", false);
+  Await([this] { return agents_->PingsOf("node-01").size() >= 2 && agents_->PingsOf("lb-01").size() >= 2; });
+  EXPECT_THAT(agents_->PingsOf("node-01"), testing::Each(testing::Property(&v1::Ping::operation_runs, false)));
+  EXPECT_THAT(agents_->PingsOf("node-02"), testing::IsEmpty());
+}
+
 TEST_F(CoordinatorTest, APauseOfOneScheduleIsNoneOfAll) {
   const auto is_paused = [this](const std::string& schedule) {
     v1::PauseSchedulesRequest request;

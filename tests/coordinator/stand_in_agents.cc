@@ -58,6 +58,14 @@ std::vector<std::string> StandInAgents::Told() const {
   return told_;
 }
 
+std::vector<v1::Ping> StandInAgents::PingsOf(const std::string& host) const {
+  const std::lock_guard<std::mutex> lock(mutex_);
+  for (const Agent& agent : agents_) {
+    if (agent.host == host) return agent.pings;
+  }
+  return {};
+}
+
 void StandInAgents::Serve(Agent* agent, const v1::Hello& hello) {
   v1::AgentMessage first;
   *first.mutable_hello() = hello;
@@ -75,6 +83,7 @@ void StandInAgents::Serve(Agent* agent, const v1::Hello& hello) {
       Report(agent);
       answer.mutable_observe_done()->set_id(message.observe().id());
     } else if (message.has_ping()) {
+      agent->pings.push_back(message.ping());
       answer.mutable_pong()->set_id(message.ping().id());
     } else {
       continue;

@@ -34,11 +34,14 @@ class StandInAgents {
   void AnswerLate(const std::string& kind, const std::string& until);
   // "set_lb_server to lb-01", in their order.
   std::vector<std::string> Told() const;
+  // Returns the pings that `host` has received so far.
+  std::vector<v1::Ping> PingsOf(const std::string& host) const;
 
  private:
   struct Agent {
     std::string host;
     v1::HostReport report;
+    std::vector<v1::Ping> pings;
     grpc::ClientContext context;
     std::unique_ptr<v1::AgentService::Stub> stub;
     std::unique_ptr<grpc::ClientReaderWriter<v1::AgentMessage, v1::CoordinatorMessage>> stream;

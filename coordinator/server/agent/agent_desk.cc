@@ -41,6 +41,14 @@ v1::Watch WatchOf(Registry& registry, const HostKey& key) {
   return watch;
 }
 
+// Such an agent reconnects after 22 s without a message. Its record of a lease can outlast the operation, as when the
+// next DC has ended the standby that this node had begun.
+bool HasLeaseThatEndsInSilence(Registry& registry, const HostKey& key) {
+  const HostView& host =
+      key.is_load_balancer() ? registry.load_balancers().at(key.host) : registry.Find(key.cluster)->nodes.at(key.host);
+  return std::ranges::any_of(host.report.leases(), &v1::LeaseFact::ends_in_silence);
+}
+
 // HAProxy's checks say something else than is known: the nodes' agents have to say it as well.
 template <typename Servers>
 bool ChecksOtherwise(const HostView* balancer, const Servers& servers) {
@@ -408,7 +416,7 @@ void AgentDesk::Heartbeat() {
       continue;
     }
     const bool busy = IsBusy(key);
-    if (!peer.pulse.Beat(busy, now)) continue;
+    if (!peer.pulse.Beat(busy || HasLeaseThatEndsInSilence(registry_, key), now)) continue;
     v1::CoordinatorMessage message;
     message.mutable_ping()->set_id(next_ping_id_++);
     message.mutable_ping()->set_operation_runs(busy);

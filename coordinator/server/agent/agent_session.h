@@ -87,7 +87,8 @@ class Pulse {
   // Whatever TCP thinks.
   bool IsGone(absl::Duration now) const { return now - unanswered_since_ > kSilence; }
 
-  // Asked every few seconds; true: ping it now. `busy`: an operation runs on its cluster, of whose end it is told, too.
+  // This is called every few seconds, and returns true if the agent is to be pinged now. `busy` says that it relies on
+  // regular pings. It gets one more after that, from which it learns that an operation has ended.
   bool Beat(bool busy, absl::Duration now) {
     if (!busy && !busy_ && now - heard_at_ < kQuiet) return false;
     busy_ = busy;

@@ -1,5 +1,6 @@
 """Tasks of rollouts: each node does them with the cluster stopped on it, reboots if that is due, and serves again."""
 import contextlib
+import time
 
 import package_archive
 from harness import check
@@ -8,6 +9,8 @@ from pacemaker import idle
 TASKS = "/etc/jettyfleet/tasks.d"
 BRIEF = ("--bake", "1s", "--why", "lab test")
 PACKAGES = ["jetty9", "zlib1g", "pacemaker", "jettyfleet-agent"]
+# An agent that has a record of a lease reconnects after 22 s without a message, and the last ping can be 5 s late.
+LONGER_THAN_AGENTS_WAIT_SECONDS = 30
 
 # Notes what it found, and does as it was told by the file beside it.
 NOTE = r"""#!/bin/sh
@@ -68,6 +71,15 @@ def test_full_a_task_that_fails_touches_no_other_node(lab):
         lab.wait_until("all to be healthy", lambda: lab.jettyfleet("status").code == 0, 60)
 
 
+def _check_that_agents_stay_connected(lab):
+    """The former DC still has the record of its own standby, which the next DC has ended."""
+    since = f"@{time.time():.0f}"
+    time.sleep(LONGER_THAN_AGENTS_WAIT_SECONDS)
+    for node in lab.nodes:
+        log = lab.must(node, "journalctl", "--unit", "jettyfleet-agent", "--since", since)
+        check("ending the stream" not in log, f"the agent on {node} has reconnected:\n{log}")
+
+
 def test_full_a_patch_night(lab):
     """Newer packages of Jetty, a library and Pacemaker, and a reboot of the one node that needs it."""
     package_archive.make(lab, PACKAGES)
@@ -88,6 +100,7 @@ def test_full_a_patch_night(lab):
         check(lab.json("rollout", "show")["traffic"].get("failures", 0) in (0, "0"), str(night))
         again = lab.jettyfleet("rollout", "start", "--task", "os-update", "--why", "lab test", timeout=300)
         check(again.code == 0 and again.out.count("nothing to do") >= len(lab.nodes), str(again))
+        _check_that_agents_stay_connected(lab)
     finally:
         for node in lab.nodes:
             lab.run(node, "rm", "-f", "/etc/jettyfleet/os-update.conf")
