@@ -207,8 +207,11 @@ StepResult CleanUpNode(const NodeRun& run, StepContext* context) {
   }
   // The operation may have stopped because the DC was lost, so every node is asked which node is the DC now.
   context->AskAllNodes(Reach::Fact::kCluster, kClusterPoll);
-  // Whether a node that fails its tests may stay out depends on the other nodes' servers.
-  if (operation.policy.changes_nodes) context->LookAtServers(kGatePoll);
+  // Whether a node that fails its tests may stay out depends on the other nodes' servers and health.
+  if (operation.policy.changes_nodes) {
+    context->LookAtServers(kGatePoll);
+    context->AskAllNodes(Reach::Fact::kHttp, kGatePoll);
+  }
   // No eviction is undone while any node's release files are being replaced, because Jetty must not start on half a
   // release. The wait is bounded: the agent finishes or gives up before the eviction expires.
   for (const std::string& node : operation.NodesUnderWay()) {

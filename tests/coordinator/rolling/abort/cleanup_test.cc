@@ -1,4 +1,6 @@
 // Tests how a stopped operation returns its nodes to service.
+#include <algorithm>
+
 #include "common/proto_time.h"
 #include "coordinator/rolling/decide.h"
 #include "tests/coordinator/rolling/decide_case.h"
@@ -210,6 +212,21 @@ TEST(CleanupTest, AnUnverifiedReleaseStaysOutWhileItsEvictionCannotBeUndone) {
   LeaveMarked(&view);
   view.nodes["node-02"].connected = false;
   EXPECT_EQ(Show(Decide(OperationFrom(records, Noon()), view, {}, now)), "");
+}
+
+// With old results, nodes that have recovered would still seem down, and the changed node would be a last resort.
+TEST(CleanupTest, AStoppedRolloutKeepsCheckingTheHealthOfTheOtherNodes) {
+  const Records records =
+      With(Switched(), {Stopped(v1::StopRequested::CAUSE_OPERATOR), Entered("node-01", v1::NODE_STEP_RESTORE),
+                        Entered("node-01", v1::NODE_STEP_CLUSTER_START)});
+  const absl::Time now = Noon() + kLater;
+  ClusterView view = HealthyView(now);
+  GoAway(&view);
+  view.nodes["node-03"].fresh.http = now - absl::Seconds(5);
+  const Decision decision = Decide(OperationFrom(records, Noon()), view, {}, now);
+  EXPECT_TRUE(std::ranges::any_of(decision.observe, [](const ObserveHost& request) {
+    return request.host == "node-03" && request.facts.http();
+  })) << Show(decision);
 }
 
 }  // namespace
