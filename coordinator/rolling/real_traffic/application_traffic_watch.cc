@@ -217,7 +217,13 @@ TrafficBeforeUpdate ApplicationTrafficWatch::PastOf(const std::string& node) {
                                     ? source.kind == signal.kind || source.General() == signal.kind
                                     : source.kind == signal.General();
       if (!shows_losses) continue;
-      const double usual = source.Of(site_at_rest_).PerRequest();
+      RequestCost at_rest = source.Of(site_at_rest_);
+      // The nodes count only from the operation's start, and so few requests may have had no bot's 404 by chance. The
+      // next few would then look like lost sessions, and excuse a release that lacks pages.
+      if (meter_.is_counted_by_nodes() && source.kind == CountedSignal::kClientErrors) {
+        at_rest.Add({.requests = 1, .cost = 1});
+      }
+      const double usual = at_rest.PerRequest();
       losses.per_second = std::max(losses.per_second, past.lost_sessions[source.kind].PerSecond(usual));
       losses.were_seen = losses.were_seen || WereSessionsLost(source);
     }

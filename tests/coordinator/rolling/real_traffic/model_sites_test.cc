@@ -70,6 +70,10 @@ ModelResponse RefusesLostSessionsAmong404(const ModelRequest& request) {
   return {.status = request.has_lost_session ? 401 : request.chance < 0.05 ? 404 : 200};
 }
 
+ModelResponse CannotFindLostSessions(const ModelRequest& request) {
+  return {.status = request.has_lost_session || request.is_from_bot ? 404 : 200};
+}
+
 // Each session begins with a redirect and an expensive login.
 ModelResponse HasLogin(const ModelRequest& request) {
   if (request.earlier_requests == 0 || request.has_lost_session) return {.status = 302};
@@ -185,6 +189,17 @@ std::vector<SiteKind> GoodSites() {
       sites.push_back({name + "_among_bots", setup});
       sites.back().setup.bot_seconds = 0.33;
     }
+  }
+  for (const int poll_seconds : {30, 300}) {
+    const std::string name = "404_for_idle_every_" + std::to_string(poll_seconds) + "s";
+    const ModelSetup setup = {.session_requests = 20,
+                              .open_pages = 300,
+                              .poll_seconds = poll_seconds,
+                              .bake_seconds = 60,
+                              .respond = CannotFindLostSessions};
+    sites.push_back({name, setup});
+    sites.push_back({name + "_among_bots", setup});
+    sites.back().setup.bot_seconds = 0.33;
   }
   // The only client with a session stays away from the first node, which therefore gets hardly more than the uploads.
   sites.push_back({"uploads_in_turn",
@@ -332,6 +347,31 @@ TEST_P(BadRelease, StopsAtTheFirstNodeAfterFewRequests) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Faults, BadRelease, testing::ValuesIn(AlsoCountedByNodes(SitesWithBadRelease())), KindName);
+
+// The few requests before the first node leaves say little about the usual 404s, so that those during its absence can
+// look like lost sessions.
+TEST(MissingPages, AreMostlyFoundOnASmallSiteWhoseNodesCount) {
+  ModelSetup setup = {.nodes = 2,
+                      .requests_per_second = 8,
+                      .affinity = Affinity::kNone,
+                      .bake_seconds = 10,
+                      .seconds_before = 3,
+                      .seconds_out = 10};
+  setup.is_counted_by_nodes = true;
+  setup.respond = [](const ModelRequest& request) {
+    return ModelResponse{.status = request.chance < (request.is_updated ? 0.5 : 0.05) ? 404 : 200};
+  };
+  const int seeds = 3 * SeedsFor(setup);
+  int stopped = 0;
+  for (int run = 0; run < seeds; ++run) {
+    setup.seed = SeedOfRun(run);
+    ModelSite site(setup);
+    site.RollOut();
+    stopped += !site.Problem().empty();
+  }
+  std::cout << "stopped for missing pages: " << stopped << " of " << seeds << "\n";
+  EXPECT_GE(stopped * 100, seeds * 95);
+}
 
 // The release answers one request in eight only after seconds, and the site has always done so with one in fifty.
 SiteKind SiteWithMoreSlowResponses() {
