@@ -31,36 +31,35 @@ std::string NodePart(const std::string& node) {
   return absl::StrFormat("%s-%08x", part.substr(0, kLongestNodePart), hash);
 }
 
-// Empty id: the action arms nothing.
-Lease LeaseArmedBy(const IssuedAction& action) {
-  Lease lease;
-  lease.node = action.node;
-  if (const std::optional<ArmedFault> fault = ArmedBy(action.action); fault.has_value()) {
-    lease.kind = LeaseKind::kFault;
-    lease.id = fault->lease_id;
-    lease.host = action.host;
-    return lease;
+// Returns nullptr if the action arms no lease. Each decision calls this for all actions many times, and most of them
+// renew a known lease or arm none, so strings are only copied for a new lease.
+Lease* FindOrAddLeaseArmedBy(const IssuedAction& issued, std::vector<Lease>* leases) {
+  const v1::Action& action = issued.action;
+  const auto find_or_add = [&](LeaseKind kind, const std::string& id, absl::string_view host) -> Lease* {
+    if (id.empty()) return nullptr;
+    for (Lease& known : *leases) {
+      if (known.id == id && known.host == host) return &known;
+    }
+    return &leases->emplace_back(Lease{.id = id,
+                                       .node = issued.node,
+                                       .kind = kind,
+                                       .host = std::string(host),
+                                       .backend = action.set_lb_server().backend(),
+                                       .server = action.set_lb_server().server()});
+  };
+  if (action.has_evict_node()) {
+    const bool is_address_ban = issued.role == v1::ActionIssued::ROLE_ADDRESS_BAN;
+    return find_or_add(is_address_ban ? LeaseKind::kAddressBan : LeaseKind::kEviction, action.evict_node().lease_id(),
+                       /*host=*/"");
   }
-  switch (action.action.kind_case()) {
-    case v1::Action::kEvictNode:
-      lease.id = action.action.evict_node().lease_id();
-      lease.kind = action.role == v1::ActionIssued::ROLE_ADDRESS_BAN ? LeaseKind::kAddressBan : LeaseKind::kEviction;
-      break;
-    case v1::Action::kStandbyNode:
-      lease.kind = LeaseKind::kEviction;
-      lease.id = action.action.standby_node().lease_id();
-      break;
-    case v1::Action::kSetLbServer:
-      if (action.undo) break;
-      lease.id = action.action.set_lb_server().lease_id();
-      lease.host = action.host;
-      lease.backend = action.action.set_lb_server().backend();
-      lease.server = action.action.set_lb_server().server();
-      break;
-    default:  // nothing else arms a lease
-      break;
+  if (action.has_standby_node()) {
+    return find_or_add(LeaseKind::kEviction, action.standby_node().lease_id(), /*host=*/"");
   }
-  return lease;
+  if (action.has_set_lb_server()) {
+    return issued.undo ? nullptr : find_or_add(LeaseKind::kLbServer, action.set_lb_server().lease_id(), issued.host);
+  }
+  const std::optional<ArmedFault> fault = ArmedBy(action);
+  return fault.has_value() ? find_or_add(LeaseKind::kFault, fault->lease_id, issued.host) : nullptr;
 }
 
 absl::Duration DurationOf(const v1::Action& action) {
@@ -71,7 +70,6 @@ absl::Duration DurationOf(const v1::Action& action) {
 }
 
 bool Undoes(const IssuedAction& action, const Lease& lease) {
-  if (!action.undo) return false;
   if (lease.in_cib()) {
     return action.action.has_remove_cib_lease() && action.action.remove_cib_lease().lease_id() == lease.id;
   }
@@ -209,22 +207,16 @@ std::string QuarantineLeaseId(const std::string& operation_id, const ClusterView
 
 std::vector<Lease> LeasesOf(const ActBook& book) {
   std::vector<Lease> leases;
+  std::vector<const IssuedAction*> undos;
   for (const IssuedAction& action : book.actions) {
-    Lease armed = LeaseArmedBy(action);
-    if (armed.id.empty()) continue;
-    auto lease = std::find_if(leases.begin(), leases.end(),
-                              [&](const Lease& known) { return known.id == armed.id && known.host == armed.host; });
-    if (lease == leases.end()) {
-      leases.push_back(std::move(armed));
-      lease = std::prev(leases.end());
-    }
-    TakeAct(action, &*lease);
+    if (action.undo) undos.push_back(&action);
+    if (Lease* const lease = FindOrAddLeaseArmedBy(action, &leases); lease != nullptr) TakeAct(action, lease);
   }
   for (Lease& lease : leases) {
-    for (const IssuedAction& action : book.actions) {
+    for (const IssuedAction* const undo : undos) {
       // A lease that a visit has armed anew is not undone by what ended the first visit.
-      const bool is_before = action.issued_at < lease.begun_at;
-      if (!is_before && Undoes(action, lease)) lease.undos.push_back(&action);
+      const bool is_before = undo->issued_at < lease.begun_at;
+      if (!is_before && Undoes(*undo, lease)) lease.undos.push_back(undo);
     }
   }
   return leases;

@@ -1,5 +1,6 @@
 // Prints a digest of each seed's history, so that a change of the engine's behaviour names the seeds that it affects.
 // Run `bazel run //tests/simulation:digests -- COUNT` before and after a change, and compare the two outputs.
+// The id of a removal of leftovers has a random suffix, so the few seeds that have one differ between any two runs.
 #include <cstdint>
 #include <cstdio>
 #include <string>
