@@ -92,9 +92,11 @@ GUARDS = {
 # The code that is guarded by those checks of host_checks.py that run operations.
 HOST_GUARDS = {
     "quickstart": f"{ENGINE} quickstart scripts tests/lab/labkit",
+    "simulation.absence": SIMULATION,
     "simulation.aftermath": SIMULATION,
     "simulation.model_sites": f"{ENGINE} tests/coordinator/rolling/real_traffic",
     "simulation.new_seeds": SIMULATION,
+    "simulation.releases": SIMULATION,
 }
 
 

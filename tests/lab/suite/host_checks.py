@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs the slow checks that the table of lab shapes does not cover, and stores each result in tests/results.tsv:
-new seeds of the simulation, the modelled sites, clang-tidy for each folder, the includes, the rpm packages and
-./quickstart.
+new seeds and long runs of the simulation, the modelled sites, clang-tidy for each folder, the includes, the rpm
+packages and ./quickstart.
 Run it as the owner of the checkout, after `scripts/build //...`."""
 from __future__ import annotations
 
@@ -31,6 +31,12 @@ SHAPE = "host"
 NEW_SEEDS = "simulation.new_seeds"
 LIMIT_SECONDS = 5400.0
 TIDY_SECONDS_PER_FILE = 6.0
+# These programs have the Bazel tag `slow`, which keeps them out of the unit tests of ./run-tests.
+SLOW_BAZEL_TESTS = {
+    "simulation.absence": "//tests/simulation:absence_test",
+    "simulation.model_sites": "//tests/coordinator/rolling/real_traffic:model_sites_test",
+    "simulation.releases": "//tests/simulation:releases_test",
+}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -50,10 +56,9 @@ def checks() -> dict[str, Check]:
         "simulation.aftermath": Check(
             ["scripts/in-debian12", "bazel-bin/tests/simulation/aftermath_test", "--first={seed}", "--schedules=400"],
             guards.HOST_GUARDS["simulation.aftermath"].split()),
-        "simulation.model_sites": Check(
-            ["scripts/bazel", "test", "--noshow_progress", "--nocache_test_results",
-             "//tests/coordinator/rolling/real_traffic:model_sites_test"],
-            guards.HOST_GUARDS["simulation.model_sites"].split()),
+        **{name: Check(["scripts/bazel", "test", "--noshow_progress", "--nocache_test_results", label],
+                       guards.HOST_GUARDS[name].split())
+           for name, label in SLOW_BAZEL_TESTS.items()},
         "quickstart": Check(["tests/lab/quickstart_test.sh"], guards.HOST_GUARDS["quickstart"].split()),
         "rpmlint": Check(["tests/scripts/rpmlint_test.sh"], ["deploy", "debian", "scripts/build-packages"]),
         "includes": Check(["scripts/bazel", "build", "--config=alone", "--noshow_progress", "//common/description/...",

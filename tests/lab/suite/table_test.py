@@ -55,7 +55,8 @@ class TableTest(unittest.TestCase):
             self.assertEqual([test.key for test in ranked if test.rank != rank], [], file)
 
     def test_the_simulation_and_the_quickstart_guard_the_engine(self) -> None:
-        for check in ("simulation.new_seeds", "simulation.aftermath", "quickstart"):
+        for check in ("simulation.new_seeds", "simulation.aftermath", "simulation.absence", "simulation.releases",
+                      "quickstart"):
             for file in ENGINE_FILES:
                 self.assertTrue(changes.touches([file], guards.HOST_GUARDS[check].split()), (check, file))
 
