@@ -117,6 +117,8 @@ class Checker {
         return;
       case HistoryEvent::kWhole:
         return TakeWhole(event);
+      case HistoryEvent::kAnswering:
+        return TakeAnswering(event);
       case HistoryEvent::kStopped:
         return TakeStopped(event);
       case HistoryEvent::kServing:
@@ -263,7 +265,7 @@ class Checker {
         if (away_.count(node) == 0) Violated("true-success", absl::StrCat(node, " is still in the cluster"));
         continue;
       }
-      if (op_.stays_away.count(node) > 0 || without_server_.contains(node)) continue;
+      if (op_.stays_away.count(node) > 0) continue;
       if (!IsWholeAgain(node) && !HasJustFailedByItself(node))
         Violated("true-success", absl::StrCat(node, " is not whole again"));
     }
@@ -411,6 +413,15 @@ class Checker {
     op_.whole_since_acted.insert(event.nodes.begin(), event.nodes.end());
   }
 
+  // A node without a server is never in rotation, so it has recovered when it answers.
+  void TakeAnswering(const HistoryEvent& event) {
+    answering_without_server_.clear();
+    for (const std::string& node : event.nodes) {
+      if (without_server_.contains(node)) answering_without_server_.insert(node);
+    }
+    op_.whole_since_acted.insert(answering_without_server_.begin(), answering_without_server_.end());
+  }
+
   void TakeInForce(const HistoryEvent& event) {
     const std::string what = absl::StrCat(event.text, " on ", event.host);
     if (!event.armed) Violated("armed-first", what);
@@ -434,7 +445,8 @@ class Checker {
 
   // Not every fault makes a node anything else than whole.
   bool IsWholeAgain(const std::string& node) const {
-    return op_.whole_since_acted.count(node) > 0 || clients_.at("").whole.count(node) > 0;
+    return op_.whole_since_acted.count(node) > 0 || clients_.at("").whole.count(node) > 0 ||
+           answering_without_server_.contains(node);
   }
 
   const History& history_;
@@ -458,7 +470,7 @@ class Checker {
     std::set<std::string> whole_since_acted;
     std::map<std::string, absl::Time> failed_by_itself_at;
     std::set<std::string> served_nobody;  // when it was taken from its clients, or was down by our hand
-    std::set<std::string> brought_back;  // held out anew after its end, as by the CIB of a side that was cut off
+    std::set<std::string> brought_back;   // held out anew after its end, as by the CIB of a side that was cut off
     // Other applications, each with a node: that served there when it began; stopped there since; served there since.
     std::set<std::pair<std::string, std::string>> others_before;
     std::set<std::pair<std::string, std::string>> others_left;
@@ -479,6 +491,7 @@ class Checker {
   std::set<std::string> away_;
   // No load balancer knows a node that has joined during the run, so it can never be in rotation.
   std::set<std::string> without_server_;
+  std::set<std::string> answering_without_server_;
   std::set<std::string> down_;
   std::map<std::pair<std::string, std::string>, absl::Time> in_force_;  // host and lease: over by then
   std::vector<std::string> violations_;

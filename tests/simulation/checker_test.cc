@@ -132,6 +132,22 @@ TEST(Checker, AcceptsTheNextNodeAfterTheLastWasWhole) {
   EXPECT_TRUE(CheckHistory(history, false).empty());
 }
 
+TEST(Checker, AcceptsTheNextNodeOnceANodeWithoutAServerAnswers) {
+  for (const bool has_server : {false, true}) {
+    for (const bool answers : {false, true}) {
+      History history;
+      if (!has_server) history.Add(SimWorld::Start(), HistoryEvent::kFault).nodes = {"node-01"};
+      for (const char* node : {"node-01", "node-02"}) {
+        HistoryEvent& begun = history.Add(SimWorld::Start(), HistoryEvent::kBegun);
+        begun.action.set_id(node);
+        begun.action.mutable_standby_node()->set_node(node);
+        if (answers) history.Add(SimWorld::Start(), HistoryEvent::kAnswering).nodes = {"node-01"};
+      }
+      EXPECT_EQ(Fires("whole-first", CheckHistory(history, false)), has_server || !answers) << has_server << answers;
+    }
+  }
+}
+
 TEST(Checker, SeesAnActAfterTheStop) {
   History history;
   history.Add(SimWorld::Start(), HistoryEvent::kDurable).record.mutable_stop_requested();
@@ -234,9 +250,16 @@ std::function<void(History*)> EventOfNode(HistoryEvent::Kind kind, const char* n
   return [=](History* history) { history->Add(SimWorld::Start() + absl::Seconds(20), kind).nodes = {node}; };
 }
 
-TEST(Checker, ExcusesOnlyTheNodeThatHasJoinedWithoutAServer) {
-  EXPECT_FALSE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kFault, "node-01")));
-  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kFault, "node-04")));
+TEST(Checker, ExcusesOnlyTheNodeThatHasJoinedWithoutAServerAndAnswers) {
+  const auto joins_and_first_node_answers = [](const char* joined) {
+    return [=](History* history) {
+      EventOfNode(HistoryEvent::kFault, joined)(history);
+      EventOfNode(HistoryEvent::kAnswering, "node-01")(history);
+    };
+  };
+  EXPECT_FALSE(ObjectsToSuccess(/*is_rollback=*/false, joins_and_first_node_answers("node-01")));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, joins_and_first_node_answers("node-04")));
+  EXPECT_TRUE(ObjectsToSuccess(/*is_rollback=*/false, EventOfNode(HistoryEvent::kFault, "node-01")));
 }
 
 TEST(Checker, ExcusesANodeThatIsAwayInARollbackButNotInARollout) {

@@ -53,6 +53,7 @@ struct HistoryEvent {
     kFaultyRelease,  // text: this archive passes its health check and fails the smoke test
     kSiteData,       // host: the application has written data into its tree there
     kHarmed,         // host: the operation's change has given this node the fault of SimSetup::change_harm
+    kAnswering,      // nodes: those whose unit is active and answers now, whether or not they are in rotation
     kViolation,      // text: the ChangeWatch has found this violation
   };
   absl::Time at;

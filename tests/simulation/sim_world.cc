@@ -523,11 +523,14 @@ void SimWorld::OnChanged() {
   if (kept_from != kept_from_) {
     history_.Add(events_.WallNow(), HistoryEvent::kKeptFrom).nodes = kept_from_ = kept_from;
   }
+  std::set<std::string> answering;
   std::set<std::string> whole;
   for (const auto& [name, node] : cluster_.nodes()) {
-    if (node.unit == SimCluster::Unit::kActive && cluster_.Serves(name) && balancers_.InRotationEverywhere(name))
-      whole.insert(name);
+    if (node.unit != SimCluster::Unit::kActive || !cluster_.Serves(name)) continue;
+    answering.insert(name);
+    if (balancers_.InRotationEverywhere(name)) whole.insert(name);
   }
+  if (answering != answering_) history_.Add(events_.WallNow(), HistoryEvent::kAnswering).nodes = answering_ = answering;
   if (whole != whole_) history_.Add(events_.WallNow(), HistoryEvent::kWhole).nodes = whole_ = whole;
   for (const auto& [name, node] : cluster_.nodes()) {
     const std::string served = cluster_.Serves(name) && balancers_.GetsClients(name) ? node.serves : "";

@@ -230,6 +230,7 @@ std::string DescribeEvent(const HistoryEvent& event) {
       return absl::StrCat("cluster  holds out: ", event.nodes.empty() ? "nobody" : absl::StrJoin(event.nodes, " "));
     case HistoryEvent::kKeptFrom:
     case HistoryEvent::kAway:
+    case HistoryEvent::kAnswering:
       break;  // what led to it is told, or what it leads to
     case HistoryEvent::kWhole:
       return absl::StrCat("clients  ", event.text.empty() ? "" : absl::StrCat("of ", event.text, " "),
