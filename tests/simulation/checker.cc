@@ -470,7 +470,7 @@ class Checker {
     std::set<std::string> whole_since_acted;
     std::map<std::string, absl::Time> failed_by_itself_at;
     std::set<std::string> served_nobody;  // when it was taken from its clients, or was down by our hand
-    std::set<std::string> brought_back;   // held out anew after its end, as by the CIB of a side that was cut off
+    std::set<std::string> brought_back;  // held out anew after its end, as by the CIB of a side that was cut off
     // Other applications, each with a node: that served there when it began; stopped there since; served there since.
     std::set<std::pair<std::string, std::string>> others_before;
     std::set<std::pair<std::string, std::string>> others_left;

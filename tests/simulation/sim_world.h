@@ -189,8 +189,8 @@ class SimWorld {
   std::set<std::string> crashed_by_itself_;
   std::set<std::string> down_;
   std::set<std::pair<std::string, std::string>> without_instance_;  // resource and node
-  std::set<std::string> switched_;                                  // nodes whose archive was to be changed
-  std::set<std::string> rebooted_by_others_;                        // until they boot: whoever does that asks nobody
+  std::set<std::string> switched_;  // nodes whose archive was to be changed
+  std::set<std::string> rebooted_by_others_;  // until they boot: whoever does that asks nobody
   std::set<std::string> kept_from_;
   std::set<std::string> away_;
   std::set<std::string> answering_;
